@@ -101,6 +101,9 @@ public sealed unsafe partial class Keyspace
     /// <param name="nowMs">Unix milliseconds.</param>
     public KeyType TypeOfCollection(ReadOnlySpan<byte> key, long nowMs) => MembersOf(key).TypeAt(nowMs);
 
+    /// <inheritdoc cref="KeyMembers.SuccessorDueAtMs"/>
+    internal long SuccessorDueAtMs(ReadOnlySpan<byte> key, long nowMs) => MembersOf(key).SuccessorDueAtMs(nowMs);
+
     /// <summary>
     /// The latest version that conflicts with an entry of this storage key: its own entry or tombstone, the flush
     /// version, for a member the entry of its key, and for a key the members that a write to it would remove.

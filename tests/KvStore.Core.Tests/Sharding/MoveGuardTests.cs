@@ -107,6 +107,28 @@ public sealed class MoveGuardTests
     }
 
     [Fact]
+    public void A_sender_whose_clock_is_behind_moves_the_successor_of_an_expired_collection()
+    {
+        using var cluster = new GroupCluster(groups: 2, replicas: 2);
+        var (key, sender, writer) = (Bytes(MovingKey()), cluster["g1-1"], cluster["g1-2"]);
+        var (element, field) = (MemberOf(KeyType.List), MemberOf(KeyType.Hash));
+        cluster.Net.AheadMs[writer] = 20_000;
+        cluster.RunUntil(() => writer.NowMs > sender.NowMs + 15_000);
+        cluster.Net.Turn(sender, r => r.Writes.Set(element, "old"u8, expiresAtMs: sender.NowMs + 10_000));
+        cluster.Net.Run(500);
+        cluster.Net.Turn(writer, r => r.Writes.Set(field, "new"u8));
+        cluster.Net.Run(500);
+        sender.Data.Live.TypeOfCollection(key).ShouldBe(KeyType.List);
+
+        cluster.Rebalance();
+
+        cluster.Net.Run(10_000);
+        cluster["g2-1"].Data.Live.TypeOfCollection(key).ShouldBe(KeyType.Hash);
+
+        byte[] MemberOf(KeyType type) => new StorageKey(0, key, type, Bytes("member")).ToArray();
+    }
+
+    [Fact]
     public void A_key_that_is_being_imported_is_not_evicted()
     {
         using var cluster = new GroupCluster(groups: 2, replicas: 1);

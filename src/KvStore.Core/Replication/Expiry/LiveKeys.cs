@@ -160,6 +160,9 @@ public sealed class LiveKeys
     /// <summary>The type of the collection that clients see under a key, if any.</summary>
     public KeyType TypeOfCollection(ReadOnlySpan<byte> key) => _keyspace.TypeOfCollection(key, _context.NowMs);
 
+    /// <inheritdoc cref="Keyspace.SuccessorDueAtMs"/>
+    internal long SuccessorDueAtMs(ReadOnlySpan<byte> key) => _keyspace.SuccessorDueAtMs(key, _context.NowMs);
+
     /// <summary>As <see cref="Keyspace.TryMeasure"/>.</summary>
     public bool TryMeasure(ReadOnlySpan<byte> key, out KeyUsage usage)
     {

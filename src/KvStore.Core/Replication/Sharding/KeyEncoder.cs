@@ -25,11 +25,20 @@ internal sealed class KeyEncoder(Contents contents, ChangedKeys changes, Deferre
     /// <summary>The strings and members that have been read.</summary>
     public long Entries { get; private set; }
 
+    /// <summary>The Unix time before which it can read nothing.</summary>
+    public long AwaitedMs { get; private set; }
+
     /// <summary>Reads a page or member, and clears a transfer that has ended. False if it could read nothing.</summary>
     public bool Step(ref KeyTransfer? transfer)
     {
         if (transfer is null || contents.Live.ExpireFieldSlice(transfer.Key))
             return false;
+        // This clock is behind the writer's. The records would show the old collection, and no change would follow.
+        if (contents.Live.SuccessorDueAtMs(transfer.Key) is > 0 and var dueMs)
+        {
+            AwaitedMs = dueMs;
+            return false;
+        }
         if (changes.HasWhole(transfer.Key))
             transfer = null;
         else if (transfer.NextPage is { } next)

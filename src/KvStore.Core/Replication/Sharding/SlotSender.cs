@@ -48,7 +48,7 @@ internal sealed class SlotSender : MoveTask
         Report.Stage is MoveStage.Working or MoveStage.Copied
         && !_isLastSent
         && _unacknowledged.Count < Window
-        && (Chunks.Count > 0 || _reader.HasWork(IsThrottled));
+        && (Chunks.Count > 0 || CanRead);
 
     /// <summary>Why the move makes no progress; null if it does.</summary>
     public MoveStall? Stall => SilenceMs >= StallMs ? new(IsOutrun: false, _reader.BulkKey)
@@ -58,6 +58,8 @@ internal sealed class SlotSender : MoveTask
     private long SilenceMs => _unacknowledged.Count == 0 ? 0 : _parts.Context.RunningMs - _awaitedSinceMs;
 
     private Queue<byte[]> Chunks => _reader.Encoder.Chunks;
+
+    private bool CanRead => _reader.HasWork(IsThrottled) && _parts.Context.NowMs >= _reader.Encoder.AwaitedMs;
 
     // Only the first copy is throttled. Changes must be sent as fast as they come, or the move would never end.
     private bool IsThrottled => !_reader.HasWalked && (_reader.AwaitsDisk || IsAheadOfRate);

@@ -132,6 +132,26 @@ internal readonly unsafe struct KeyMembers(Record* key, PackedSets packed)
     /// <summary>The type that clients see; <see cref="KeyType.None"/> if there is no live member.</summary>
     public KeyType TypeAt(long nowMs) => VisibleAt(nowMs) is { Exists: true } set ? set.Type : KeyType.None;
 
+    /// <summary>
+    /// The deadline of the visible collection, if it hides members that were written after that deadline; otherwise 0.
+    /// Their writer's clock was ahead of this one, so they are its successor and have lost no conflict.
+    /// </summary>
+    public long SuccessorDueAtMs(long nowMs)
+    {
+        if (First is not { Exists: true, Next.Exists: true })
+            return 0;
+        var visible = VisibleAt(nowMs);
+        var deadlineMs = ExpiresAtMs(visible);
+        if (deadlineMs <= nowMs)
+            return 0;
+        for (var set = visible.Next; set.Exists; set = set.Next)
+        {
+            if (set.HasValues && set.Sums.Newest.UnixMs >= deadlineMs)
+                return deadlineMs;
+        }
+        return 0;
+    }
+
     /// <summary>Whether a string or a member has lost to members of a higher type, or is in a remnant.</summary>
     public bool Hides(EntryPlace place, long nowMs) =>
         ((!place.IsMember || First.Large != place.Set) && TypeAt(nowMs) > place.Type)
