@@ -35,7 +35,9 @@ internal static class DivergentHistory
             return new() { IsChosen = isChosen && !isOlder };
         var (older, younger) = isOlder ? (one, other) : (other, one);
         // With the default of one voter, a single node on a new disk would be established by itself.
-        var isAccident = !IsEstablished(younger) || (younger.Nodes == 1 && older.Nodes > 1);
+        // Commits must not rest on the clocks that say which is older, so those need an operator.
+        var isLoneNewcomer = younger is { Nodes: 1, HasCommits: false } && older.Nodes > 1;
+        var isAccident = !IsEstablished(younger) || isLoneNewcomer;
         var losesIfBothEmpty = isOlder == (!isAccident && !IsEstablished(older));
         return new()
         {

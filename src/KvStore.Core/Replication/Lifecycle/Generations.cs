@@ -32,7 +32,10 @@ internal sealed class Generations(
                 nodes,
                 context.LeastVoters,
                 isWritten,
-                _choice.Kept == registry.Generation ? _choice.Replaced : 0);
+                _choice.Kept == registry.Generation ? _choice.Replaced : 0)
+            {
+                HasCommits = origins.AppliedOf(IncarnationId.OfCommits(registry.Generation)) > 0,
+            };
         }
     }
 
@@ -51,13 +54,15 @@ internal sealed class Generations(
             || peer.Generation != claim.Standing.Generation
             || !peers.Registry.DivergesFrom(peer.Generation))
             return;
-        peer.Standing = claim.Standing;
+        var commits = peer.Status?.Applied[IncarnationId.OfCommits(peer.Generation)].Number;
+        var theirs = claim.Standing with { HasCommits = commits > 0 };
+        peer.Standing = theirs;
         // With accepted damage it looks empty until its intact records are merged, which needs no donor.
         if (context.Stage is { Salvage.Origins.Count: > 0, NeedsDonor: false })
             return;
         // A replica that is still loading has no say: it follows its donors for as long as it has any.
         var evidence = context.Stage.IsComplete
-            ? DivergentHistory.Against(Standing, claim.Standing)
+            ? DivergentHistory.Against(Standing, theirs)
             : new() { IsAccidental = !peers.Serving().Any() && !IsRepairing };
         if (evidence.IsChosen)
             context.Stage.ChosenCopy = peer.Name;

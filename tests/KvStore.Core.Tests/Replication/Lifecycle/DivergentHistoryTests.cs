@@ -29,6 +29,11 @@ public sealed class DivergentHistoryTests
             .ToString().ShouldBe(verdictOfOlder);
 
     [Fact]
+    public void A_lone_node_with_commits_is_not_discarded_for_its_age() =>
+        DivergentHistory.Judge(Younger with { HasCommits = true }, Older with { Nodes = 3 })
+            .ShouldBe(GenerationVerdict.Undecided);
+
+    [Fact]
     public void A_generation_that_was_never_written_yields_to_one_that_was() =>
         DivergentHistory.Judge(Older with { Nodes = 3, IsWritten = false }, Younger)
             .ShouldBe(GenerationVerdict.Discarded);
@@ -64,5 +69,8 @@ public sealed class DivergentHistoryTests
     }
 
     private static GenerationStanding Draw(Random random, ulong generation) => new(
-        generation, random.Next(3), random.Next(6), random.Next(1, 6), random.Next(4) > 0, (ulong)random.Next(8));
+        generation, random.Next(3), random.Next(6), random.Next(1, 6), random.Next(4) > 0, (ulong)random.Next(8))
+    {
+        HasCommits = random.Next(3) == 0,
+    };
 }

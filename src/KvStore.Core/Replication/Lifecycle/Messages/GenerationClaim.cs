@@ -14,4 +14,8 @@ public sealed record GenerationClaim(IncarnationId Replica, GenerationStanding S
 /// <param name="IsWritten">Whether a client has ever written to it.</param>
 /// <param name="Replaces">The generation that an operator chose to discard in favour of this one; 0 for none.</param>
 public readonly record struct GenerationStanding(
-    ulong Generation, long FoundedMs, int Nodes, int Voters, bool IsWritten, ulong Replaces);
+    ulong Generation, long FoundedMs, int Nodes, int Voters, bool IsWritten, ulong Replaces)
+{
+    /// <summary>Whether its voters have committed anything. It is not sent: a peer's status shows it.</summary>
+    public bool HasCommits { get; init; }
+}
