@@ -24,6 +24,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} refuses client writes; /health/ready says why."
+      - alert: KvStoreReplicasMissing
+        expr: kvstore_replicas_missing > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} runs no writes, because min-replicas-to-write lacks {{ $value }} peers."
       - alert: KvStoreMemberUnreachable
         expr: kvstore_members{state="unreachable"} > 0
         for: 2m

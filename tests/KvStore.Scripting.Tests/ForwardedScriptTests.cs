@@ -15,6 +15,19 @@ public sealed class ForwardedScriptTests : IDisposable
         _scripts.ForEach(static scripts => scripts.Dispose());
     }
 
+    [Theory]
+    [InlineData("return redis.call('incr', 'n')", "-NOREPLICAS")]
+    [InlineData("#!lua\nreturn 1", "-NOREPLICAS")]
+    [InlineData("#!lua flags=allow-oom\nreturn 1", "-NOREPLICAS")]
+    [InlineData("#!lua flags=no-writes\nreturn 1", ":1")]
+    [InlineData("return redis.call('exists', 'n')", ":0")]
+    public void A_leader_with_too_few_replicas_refuses_only_a_script_that_writes(string script, string reply)
+    {
+        _nodes.Leader.Parts.ReplicaMinimum.Replicas = 9;
+
+        Eval(script).ShouldStartWith(reply);
+    }
+
     [Fact]
     public void A_script_runs_on_the_leader_with_the_permissions_that_its_user_has_on_the_gateway()
     {

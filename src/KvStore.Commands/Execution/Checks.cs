@@ -59,6 +59,9 @@ internal enum Checks
 
     /// <summary>It may need a cold value.</summary>
     Cold = 1 << 16,
+
+    /// <summary>It may write, and this node has fewer peers than <c>min-replicas-to-write</c>.</summary>
+    Replicas = 1 << 17,
 }
 
 internal static class ChecksExtensions

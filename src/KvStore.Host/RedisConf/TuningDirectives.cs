@@ -18,6 +18,8 @@ internal static class TuningDirectives
         ("timeout", "kv.gateway.idle-timeout", static d => $"{d.Number()}s"),
         ("tcp-keepalive", "kv.gateway.tcp-keepalive", static d => $"{Math.Min(d.Number(), 3600)}s"),
         ("notify-keyspace-events", "kv.notify-keyspace-events", EventClasses),
+        ("min-replicas-to-write", "kv.consistency.min-replicas-to-write", static d => d.Number()),
+        ("min-replicas-max-lag", "kv.consistency.min-replicas-max-lag", static d => $"{d.Number()}s"),
         ("tracking-table-max-keys", "kv.limits.tracked-keys", static d => d.Number()),
         ("proto-max-bulk-len", "kv.limits.value", static d => Math.Min(d.Bytes(), 512 << 20)),
         ("client-query-buffer-limit", "kv.limits.request", static d => Math.Min(d.Bytes(), 1 << 30)),
@@ -30,7 +32,11 @@ internal static class TuningDirectives
     public static void Translate(Translation conf)
     {
         foreach (var (name, path, value) in Table)
-            conf.Map(name, path, value);
+        {
+            // Redis still accepts its former word for a replica.
+            if (conf.Take(name, name.Replace("replicas", "slaves", StringComparison.Ordinal)) is { } directive)
+                conf.Set(path, value(directive), directive);
+        }
         if (conf.Take("maxmemory-policy") is { } policy
             && policy.Text.EndsWith("-lrm", StringComparison.OrdinalIgnoreCase))
             conf.Warn(policy, "evicts the least recently used keys instead, so reads also keep a key");
@@ -61,7 +67,7 @@ internal static class TuningDirectives
     {
         var parts = line.Split(" = ", 2);
         return Array.Find(Table, row => row.Path == parts[0]).Name is { } name
-            ? $"{name} {(name == "timeout" ? parts[1].TrimEnd('s') : parts[1])}"
+            ? $"{name} {(name is "timeout" or "min-replicas-max-lag" ? parts[1].TrimEnd('s') : parts[1])}"
             : null;
     }
 

@@ -9,8 +9,6 @@ internal static class UnsupportedDirectives
     {
         Refuse(conf.Take("replicaof", "slaveof"), static d => d.Words is not ["no", "one"],
             "every node accepts writes. Join a KvStore node with --seed, or copy a Redis with \"kv import --follow\"");
-        Refuse(conf.Take("min-replicas-to-write", "min-slaves-to-write"), static d => d.Number() > 0,
-            "remove it, and set kv.consistency.write = quorum and kv.consistency.voters");
         Refuse(conf.Take("cluster-enabled"), static d => d.IsYes,
             "start a cluster with kv.gateway.cluster-mode = on, and copy the shards with \"kv import\"");
         Refuse(conf.Take("sentinel"), static _ => true,

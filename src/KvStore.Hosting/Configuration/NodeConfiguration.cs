@@ -95,7 +95,7 @@ internal static class NodeConfiguration
             "kv.anti-entropy.interval",
             "kv.anti-entropy.pause", "kv.history.retention",
             "kv.clock.max-drift", "kv.clock.step-delay", "kv.archive.keep",
-            "kv.consistency.timeout", "kv.consistency.leader-timeout",
+            "kv.consistency.timeout", "kv.consistency.leader-timeout", "kv.consistency.min-replicas-max-lag",
             "akka.cluster.split-brain-resolver.stable-after",
         ];
         string[] texts = [

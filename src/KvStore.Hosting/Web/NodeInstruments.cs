@@ -53,6 +53,7 @@ internal sealed class NodeInstruments : IDisposable
             [new(1, new("name", s.Name), new("version", s.Version), new("engine", s.Engine))]);
         Gauge("start.time", "When the node started, in Unix time.", static s => s.StartedAtMs / 1000, "s");
         Gauge("loading", "1 while the node is loading its data.", static s => s.IsLoading ? 1 : 0);
+        Gauge("replicas.missing", "Peers that min-replicas-to-write lacks.", static s => s.MissingReplicas);
         Gauge("writes.refused", "1 while client writes are refused.", static s => s.WriteRefusal is null ? 0 : 1);
     }
 

@@ -56,6 +56,11 @@ public static class Concerns
 
     private static IEnumerable<Concern> OfData(NodeStatus status)
     {
+        // It stays ready: it serves reads, and the first node of a cluster must not keep the others from starting.
+        if (status is { MissingReplicas: > 0, IsLoading: false })
+            yield return new("data",
+                $"the node runs no writes, because min-replicas-to-write needs {status.MissingReplicas} more in contact",
+                "start the other nodes, check the network, or lower that with CONFIG SET");
         var replication = status.Replication;
         if (replication.Diverged > 0)
             yield return new("data",

@@ -46,6 +46,9 @@ public sealed record NodeStatus
     /// <summary>Why writes of clients are refused, as they are told; null while they are accepted.</summary>
     public required string? WriteRefusal { get; init; }
 
+    /// <summary>How many more peers <c>min-replicas-to-write</c> needs before this node runs a write.</summary>
+    public int MissingReplicas { get; init; }
+
     /// <summary>The commands.</summary>
     public required ExecutorFigures Commands { get; init; }
 

@@ -75,6 +75,7 @@ internal sealed class NodeServices : IDisposable
         shard.Gate.Failed = Commands.Statistics.CountLateError;
         _notifier = new(Commands, Messages.Subscriptions, _replica, keyEvents) { Events = settings.KeyspaceEvents };
         _notifier.OtherGroups = Messages.OtherGroups;
+        RuntimeSettings.Apply(settings, Commands.ReplicaMinimum);
         StartSettings.Apply(Commands, settings.InitialValues);
         _settings = Commands.ShareSettings();
         _settings.Overridden = setting => log.Overridden(setting.Name, setting.Value);
@@ -158,7 +159,11 @@ internal sealed class NodeServices : IDisposable
     /// <summary>Applies those settings that can change while the node runs.</summary>
     public void Apply(NodeSettings settings)
     {
-        _settings.Reload(() => RuntimeSettings.Apply(settings, _node.Clients, _replica, _notifier));
+        _settings.Reload(() =>
+        {
+            RuntimeSettings.Apply(settings, _node.Clients, _replica, _notifier);
+            RuntimeSettings.Apply(settings, Commands.ReplicaMinimum);
+        });
         Commands.Tracking.MaxKeys = settings.TrackedKeys;
     }
 

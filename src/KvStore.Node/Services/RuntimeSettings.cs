@@ -4,6 +4,7 @@ using KvStore.Core.Replication.Messages;
 using KvStore.Node.Clients;
 using KvStore.Node.Disk;
 using KvStore.Serving.Messaging;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Node.Services;
 
@@ -54,6 +55,10 @@ internal static class RuntimeSettings
         notifier.Events = settings.KeyspaceEvents;
         replica.Upgrades.Limit = settings.Replica.ProtocolLimit;
     }
+
+    /// <summary>Takes over the peers that a write needs.</summary>
+    public static void Apply(NodeSettings settings, ReplicaMinimum minimum) =>
+        (minimum.Replicas, minimum.MaxLagSeconds) = (settings.MinReplicasToWrite, settings.MinReplicasMaxLagSeconds);
 
     private static IEnumerable<Setting> OfGateway(
         NodeSettings settings, NodeEndpoints endpoints, ClientRegistry clients) =>

@@ -65,6 +65,12 @@ public sealed record NodeSettings
     /// <summary><c>kv.notify-keyspace-events</c>: which events of keys subscribers of this node get.</summary>
     public KeyspaceEvents KeyspaceEvents { get; init; }
 
+    /// <summary><c>kv.consistency.min-replicas-to-write</c>: the peers that a write needs; 0 for none.</summary>
+    public int MinReplicasToWrite { get; init; }
+
+    /// <summary><c>kv.consistency.min-replicas-max-lag</c>: for how long a silent peer still counts.</summary>
+    public int MinReplicasMaxLagSeconds { get; init; } = 10;
+
     /// <summary><c>kv.limits.tracked-keys</c>: the size of the table of CLIENT TRACKING.</summary>
     public int TrackedKeys { get; init; } = ClientTracking.DefaultMaxKeys;
 

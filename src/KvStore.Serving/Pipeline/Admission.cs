@@ -33,6 +33,7 @@ internal sealed class Admission(
     RouteFinder routes,
     CommandWaits waits,
     ClientPause pause,
+    ReplicaMinimum minimum,
     RemovalQueue removals,
     WaitQueues waiters,
     Placement placement,
@@ -77,6 +78,8 @@ internal sealed class Admission(
         // The node's check makes room, which may begin an eviction.
         if (!state.TakesAll || (spec.NeedsRoom && !_writes.HasRoom))
             checks |= Checks.Node | Checks.Eviction;
+        if (minimum.Replicas > 0 && spec.MayWrite && minimum.IsMissed)
+            checks |= Checks.Replicas;
         if (pause.Holds(spec, context.Arguments, session))
             checks |= Checks.Pause;
         if (_writes.IsMakingRoom)

@@ -6,7 +6,7 @@ using KvStore.Serving.Sessions;
 
 namespace KvStore.Serving.Pipeline;
 
-/// <content>Whether this node serves, can log, and has the memory for a call.</content>
+/// <content>Whether this node serves, can log, and has the memory and the peers for a call.</content>
 internal sealed partial class Authorization
 {
     private readonly ClientWrites _writes = views.Replica.Data.Writes;
@@ -19,6 +19,27 @@ internal sealed partial class Authorization
         if (server.Stopping && !hasStarted)
             return new(Errors.Stopping, server.WriteRefusal);
         return new(server.Loading ? Errors.Loading : null, server.WriteRefusal);
+    }
+
+    /// <summary>Why this node runs no write now, whatever its size; null if it may.</summary>
+    public string? RefusalOfWrite()
+    {
+        if (views.Server.WriteRefusal is { } refusal)
+            return refusal;
+        return minimum.IsMissed ? ReplicaMinimum.Refusal : null;
+    }
+
+    // A script counts only once it calls a write, or declares that it may.
+    private static bool Writes(CommandSpec spec, ClientSession session)
+    {
+        if (spec.Role != TransactionRole.Executes || session.Transaction is not { } transaction)
+            return spec.Writes;
+        foreach (ref readonly var command in transaction.Commands)
+        {
+            if (((CommandSpec)command.Command).Writes)
+                return true;
+        }
+        return false;
     }
 
     private static long SizeOf(RequestArguments arguments)

@@ -19,6 +19,7 @@ internal sealed partial class Authorization(
     Func<RequestLimits> limits,
     Placement placement,
     EvictionWaits eviction,
+    ReplicaMinimum minimum,
     CommandCounters counters,
     RunningTransaction running)
 {
@@ -48,6 +49,8 @@ internal sealed partial class Authorization(
         var spec = context.Spec;
         if (checks.Has(Checks.Node) && RefusalByNode(spec, route.IsInGroup, in state) is { } refusal)
             return Verdict.Refuse(refusal);
+        if (checks.Has(Checks.Replicas) && route.RunsHere && Writes(spec, context.Session))
+            return Verdict.Refuse(ReplicaMinimum.Refusal, spec.Role);
         var mayBeLarge = !state.TakesAll || spec.Role == TransactionRole.Executes;
         if (mayBeLarge && RefusalByMemory(route, in context) is { } tooLarge)
             return Reject(tooLarge, spec.Role);
@@ -88,7 +91,7 @@ internal sealed partial class Authorization(
     {
         if (Denial(spec, arguments, session, CommandOrigin.Connection) is { } denial)
             return denial;
-        return spec.Writes ? views.Server.WriteRefusal : null;
+        return spec.Writes ? RefusalOfWrite() : null;
     }
 
     /// <summary>Why a script may not call a command; null if it may.</summary>
@@ -142,6 +145,9 @@ internal sealed partial class Authorization(
         var state = ReadState(hasStarted: true);
         if (heedsNode && RefusalByNode(spec, isInGroup: true, in state) is { } byNode)
             return byNode;
+        var isFirstWrite = spec.Writes && !script.HasWritten;
+        if (isFirstWrite && minimum.IsMissed)
+            return ReplicaMinimum.Refusal;
         return RefusalByLevel(spec, arguments, script.Session);
     }
 

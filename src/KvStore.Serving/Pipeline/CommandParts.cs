@@ -64,10 +64,12 @@ public sealed class CommandParts
         FollowerReads = new(views, table, Statistics);
         Routes = new(views, Placement, FollowerReads, Removals, Waiters, Budget, () => IsRebuildingIndexes);
         Waits = new(views, Pause, Placement.Moves, Removals, Waiters, FollowerReads);
-        Authorization = new(views, () => Limits, Placement, Waits.Eviction, Statistics.Counters, Running);
+        ReplicaMinimum = new(views.Replica.Health);
+        Authorization = new(
+            views, () => Limits, Placement, Waits.Eviction, ReplicaMinimum, Statistics.Counters, Running);
         Admission = new(
-            views, Authorization, Routes, Waits, Pause, Removals, Waiters, Placement, Statistics.Counters,
-            FollowerReads);
+            views, Authorization, Routes, Waits, Pause, ReplicaMinimum, Removals, Waiters, Placement,
+            Statistics.Counters, FollowerReads);
         BatchLimits = new(this);
         Sentinel = new(views.Replica);
         LongScripts = new(views.Replica);
@@ -76,7 +78,7 @@ public sealed class CommandParts
             .. CommonSettings.Of(
                 Statistics.SlowLog, Statistics.LargeRequests, Statistics.LargeReplies, Statistics.Latency),
             .. Host.Encodings.Settings, Tracking.Setting, .. views.Settings,
-            .. LongScripts.Settings,
+            .. LongScripts.Settings, .. ReplicaMinimum.Settings,
             new("databases", () => $"{views.Databases.Recount()}"),
             Setting.Number("search-timeout", 1, MaxSearchTimeoutMs, () => SearchTimeoutMs, v => SearchTimeoutMs = v)
                 .Shared(),
@@ -130,6 +132,9 @@ public sealed class CommandParts
 
     /// <summary>The scripts for which clients get BUSY.</summary>
     public LongScripts LongScripts { get; }
+
+    /// <summary>The peers that a write needs.</summary>
+    public ReplicaMinimum ReplicaMinimum { get; }
 
     /// <summary>The indexes, whose code is loaded with the first one; null for a store without a node.</summary>
     public Lazy<ISearch>? Search { get; set; }

@@ -109,6 +109,8 @@ internal static class ServerContext
 
         public LongScripts LongScripts => context.Parts.LongScripts;
 
+        public ReplicaMinimum ReplicaMinimum => context.Parts.ReplicaMinimum;
+
         public SettingTable Settings => context.Parts.Settings;
 
         /// <summary>Null while changes stay on this node. One that loads may yet take over the cluster's.</summary>

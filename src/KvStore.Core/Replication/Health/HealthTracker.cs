@@ -99,6 +99,18 @@ public sealed class HealthTracker
     /// <summary>Whether a node is this one, or is not absent.</summary>
     public bool IsPresent(IncarnationId node) => node == Self || Of(node).IsPresent;
 
+    /// <summary>Counts the peers of this group that serve, can log, and have answered within a time.</summary>
+    public int CountInContact(long withinMs)
+    {
+        var count = 0;
+        foreach (var node in All)
+        {
+            if (node.IsInContact(withinMs))
+                count++;
+        }
+        return count;
+    }
+
     /// <summary>Notes a long turn or transfer of any node, this one included.</summary>
     public void NoteLongTurn(IncarnationId node) =>
         (node == Self ? _self : _nodes.GetValueOrDefault(node))?.OnLongTurn();

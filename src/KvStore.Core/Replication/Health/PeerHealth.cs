@@ -126,6 +126,14 @@ public sealed class PeerHealth
 
     private long BacklogMs => Report?.Verdict?.BacklogMs ?? 0;
 
+    /// <summary>Whether it serves in this group, can log, and has completed a round trip within a time.</summary>
+    internal bool IsInContact(long withinMs)
+    {
+        if (!IsInGroup || _hasStopped || IsStuck)
+            return false;
+        return _context.ElapsedMs - Trips?.ConfirmedAtMs < withinMs;
+    }
+
     internal void OnStatus(ReplicaStatus status, bool serves)
     {
         // After a long turn, a node of release 0.4.0 has heard nobody although its network works.

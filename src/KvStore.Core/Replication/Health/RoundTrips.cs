@@ -41,6 +41,9 @@ internal sealed class RoundTrips(ReplicaContext context, IncarnationId node)
     /// <summary>True if a round trip has begun and ended within the leader timeout.</summary>
     public bool IsConfirmed => IsRecent(_confirmedMs);
 
+    /// <summary>When the last completed round trip began, in elapsed time. No pause or work is excused.</summary>
+    public long? ConfirmedAtMs { get; private set; }
+
     /// <summary>True if none has, although there was time for one.</summary>
     public bool IsOverdue => !IsConfirmed && !IsRecent(_startedMs);
 
@@ -70,8 +73,11 @@ internal sealed class RoundTrips(ReplicaContext context, IncarnationId node)
             return;
         (Last, _arrived) = (report, (context.RunningMs, context.ElapsedMs));
         _confirmedMs = report.EchoMs == 0 ? null : Math.Max(Math.Min(report.EchoMs, NowMs) - 1, _confirmedMs ?? 0);
-        if (report.EchoMs != 0)
-            Sample(Math.Max(NowMs - report.EchoMs, 0));
+        if (report.EchoMs == 0)
+            return;
+        var tripMs = Math.Max(NowMs - report.EchoMs, 0);
+        ConfirmedAtMs = context.ElapsedMs - tripMs;
+        Sample(tripMs);
     }
 
     /// <summary>Follows much data with a marker, because reports overtake it. Work excuses a backlog.</summary>

@@ -146,7 +146,7 @@ internal static class EvalCommands
     // A script that says what it is like is refused before it runs; another one at the first command that may not be.
     private static string? RefusalOf(ref readonly CommandContext context, ScriptFlags flags)
     {
-        if (context.Server.WriteRefusal is { } refusal)
+        if (context.Authorization.RefusalOfWrite() is { } refusal)
             return refusal;
         return flags.HasFlag(ScriptFlags.AllowOom) || context.Keyspace.MakeRoom()
             ? null

@@ -18,6 +18,8 @@ internal static class ReplicationSection
         WriteRole(context.MasterForClient, info);
         // Replicas here are peers, none of which is the slave of another.
         info.Field("connected_slaves", 0);
+        if (context.ReplicaMinimum is { IsOn: true } minimum)
+            info.Field("min_slaves_good_slaves", minimum.GoodReplicas);
         info.Field("master_failover_state", "no-failover");
         info.Field("master_replid", context.Server.RunId);
         info.Field("master_repl_offset", status.LastNumber);

@@ -39,7 +39,9 @@ public sealed class SharedSettings
     {
         ArgumentNullException.ThrowIfNull(applyFile);
         applyFile();
-        var edited = _own.Keys.Where(s => s.Line is not null && s.Value != _own[s]).ToList();
+        var names = _own.Keys.Where(s => s.Line is not null && s.Value != _own[s]).Select(static s => s.SharedName);
+        // An alias has no line of its own, and would bring the old value back.
+        var edited = names.SelectMany(name => _own.Keys.Where(s => s.SharedName == name)).ToList();
         edited.ForEach(setting => _own[setting] = setting.Value);
         Unset(edited);
         Apply();
