@@ -50,6 +50,18 @@ public sealed class RedisFilesTests : IDisposable
         (await RunAsync(plan, "LLEN l", "DEL l")).ShouldContain(":1\r\n-ERR unknown command");
     }
 
+    [Fact]
+    public async Task The_first_import_needs_no_replica_although_later_writes_do()
+    {
+        File.WriteAllText(
+            $"{_folder}/rdb", "REDIS0009\u0001\u0001l\u0001\u0001x\u00FF\0\0\0\0\0\0\0\0", Encoding.Latin1);
+        var plan = Plan("a", "kv.consistency.min-replicas-to-write = 1");
+
+        var replies = await RunAsync(plan, "LLEN l", "DEL l", "CONFIG SET min-replicas-to-write 0", "DEL l");
+
+        replies.ShouldContain(":1\r\n-NOREPLICAS Not enough good replicas to write.\r\n+OK\r\n:1\r\n");
+    }
+
     [Theory]
     [InlineData("earlier")]
     [InlineData("data/earlier")]

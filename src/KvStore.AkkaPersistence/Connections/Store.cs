@@ -92,7 +92,8 @@ internal sealed class Store : IDisposable
     private static bool NeedsAnotherNode(Exception error) => error switch
     {
         KvErrorException { Code: "ERR" } => error.Message.Contains("have been applied", StringComparison.Ordinal),
-        KvErrorException refusal => refusal.Code is "LOADING" or "MISCONF" or "NOLEADER" or "NOQUORUM" or "TIMEOUT",
+        KvErrorException refusal => refusal.Code
+            is "LOADING" or "MISCONF" or "NOLEADER" or "NOQUORUM" or "NOREPLICAS" or "TIMEOUT",
         _ => error is KvConnectionException or KvReplyLostException,
     };
 

@@ -30,7 +30,7 @@ internal static class Spans
         "ASK", "BUSY", "BUSYGROUP", "BUSYKEY", "CLUSTERDOWN", "CROSSSLOT", "ERR", "EXECABORT", "IDONTKNOW", "INDEXING",
         "INVALIDOBJ", "LOADING", "MISCONF", "MOVED", "NOAUTH", "NOGROUP", "NOLEADER", "NOPERM", "NOPROTO", "NOQUORUM",
         "NOSCRIPT", "NOTBUSY", "OOM", "READONLY", "SESSIONLOST", "TIMEOUT", "TRYAGAIN", "UNBLOCKED", "WRONGPASS",
-        "WRONGTYPE", "FLUSHED", "NOHISTORY",
+        "WRONGTYPE", "FLUSHED", "NOHISTORY", "NOREPLICAS",
     }.ToFrozenSet(StringComparer.Ordinal);
 
     public static bool HaveListeners => Source.HasListeners();

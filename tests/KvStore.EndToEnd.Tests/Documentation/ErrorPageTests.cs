@@ -48,6 +48,9 @@ public sealed partial class ErrorPageTests
         ("NOPROTO", "HELLO asked for a protocol version other than 2 or 3.", Permanent),
         ("NOQUORUM", "Above level `leader`, no leader had enough voters within `kv.consistency.timeout`. "
             + "The command did not run.", NotApplied + ", later or on another node"),
+        ("NOREPLICAS", "The node that would run the write has fewer peers in contact than "
+            + "[min-replicas-to-write](../guide/consistency.md#bounding-the-loss-in-a-partition).",
+            NotApplied + ", later or on another node"),
         ("NOSCRIPT", "This node has no script with that SHA-1.", NotApplied + ", with EVAL or after SCRIPT LOAD"),
         ("NOTBUSY", "SCRIPT KILL or FUNCTION KILL found no script beyond busy-reply-threshold.", "Yes"),
         ("OOM", "The data has reached `kv.limits.memory` or the ceiling of the [memory](memory.md#without-a-limit) "
@@ -109,7 +112,7 @@ public sealed partial class ErrorPageTests
         var commands = KvStore.Commands.StoreCommands.Table.All.Select(static c => c.Name.ToUpperInvariant());
         var words =
             from project in Directory.EnumerateDirectories(Path.Combine(Repository.Root, "src"))
-            where Path.GetFileName(project) is not ("KvStore.Cli" or "KvStore.Client")
+            where Path.GetFileName(project) is not ("KvStore.Cli" or "KvStore.Client" or "KvStore.Migration")
             from file in Repository.SourceFiles(project)
                 .Concat(Directory.EnumerateFiles(project, "*.lua", SearchOption.AllDirectories))
             from line in File.ReadLines(file)

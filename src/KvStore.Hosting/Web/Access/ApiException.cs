@@ -21,7 +21,7 @@ internal sealed class ApiException(string code, string message) : Exception(mess
         "MEDIATYPE" => StatusCodes.Status415UnsupportedMediaType,
         "THROTTLED" => StatusCodes.Status429TooManyRequests,
         "LOADING" or "MISCONF" or "NOLEADER" or "NOQUORUM" or "CLUSTERDOWN" or "TRYAGAIN" or "READONLY"
-            or "BUSY" or "UNAVAILABLE" => StatusCodes.Status503ServiceUnavailable,
+            or "BUSY" or "UNAVAILABLE" or "NOREPLICAS" => StatusCodes.Status503ServiceUnavailable,
         "TIMEOUT" => StatusCodes.Status504GatewayTimeout,
         "OOM" => StatusCodes.Status507InsufficientStorage,
         _ => StatusCodes.Status400BadRequest,
