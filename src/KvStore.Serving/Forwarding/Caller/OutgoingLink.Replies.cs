@@ -1,0 +1,129 @@
+using KvStore.Core.Binary;
+using KvStore.Protocol.Resp;
+using KvStore.Serving.Forwarding.Links;
+
+namespace KvStore.Serving.Forwarding.Caller;
+
+/// <content>Holds each reply until this node has the callee's position, and then ends its request.</content>
+internal sealed partial class OutgoingLink
+{
+    private void OnPosition(Position position)
+    {
+        if (_committed is null)
+        {
+            foreach (var handle in _handles.Values)
+                handle.Since ??= position.Committed.Number;
+        }
+
+        (_number, _committed) = (position.Number, position.Committed);
+        _replies.OnPosition(position);
+    }
+
+    private void DeliverAll(Func<SessionHandle, bool> isWanted)
+    {
+        foreach (var (reply, position) in _replies.All.Where(queued => isWanted(queued.Item.Handle)))
+        {
+            var reached = position is not null && _replies.HasReached(position) ? position : null;
+            Deliver(reply, reached, otherwise: RunOutcome.Lost);
+        }
+    }
+
+    private void Repeat(SessionHandle handle)
+    {
+        Unblock(handle);
+        repeat(handle);
+    }
+
+    // The callee reports an unblocked command before its entry, so it is in none up to the last position.
+    private void Unblock(SessionHandle handle)
+    {
+        if (handle.BlockedAs > 0 && _committed is var (_, number))
+            handle.Since = Math.Max(handle.Since ?? 0, number);
+        handle.Client.SetBlocked(handle, 0);
+    }
+
+    private void OnReply(SessionHandle handle, ref ByteReader from)
+    {
+        var outcome = (RunOutcome)from.Byte();
+        (handle.Epoch, UsedAtMs) = (from.Number(), replica.ElapsedMs);
+        for (var replies = from.Rest(); !replies.IsEmpty;)
+            handle.Replies.Add(RespValues.Take(ref replies));
+        var lacksItsError = outcome == RunOutcome.Failed && handle.Replies.Count == 0;
+        if (outcome > RunOutcome.Failed || lacksItsError)
+            throw from.Malformed("an unknown outcome");
+        if (outcome == RunOutcome.Closed)
+            nodes.AvoidClosed(Node);
+
+        if (AwaitsPosition(handle, outcome))
+            _replies.Add((handle, outcome, handle.Attempt));
+        else
+            Finish(handle, outcome);
+    }
+
+    private bool AwaitsPosition(SessionHandle handle, RunOutcome outcome)
+    {
+        if (IsPeer && !handle.IsForLeader)
+            return false;
+        if (handle.Replies.Count > 0)
+            return true;
+        return handle.IsBarrier && outcome == RunOutcome.Ran;
+    }
+
+    // Finishes a request with its outcome if this node has reached the callee's position, and otherwise as told.
+    private void Deliver((SessionHandle, RunOutcome, long) reply, Position? reached, RunOutcome otherwise)
+    {
+        var (handle, outcome, attempt) = reply;
+        if (handle is not { IsClosed: false, IsInFlight: true })
+            return;
+        // A reply that was delivered early stays queued, and must not end the session's next request.
+        if (handle.Attempt != attempt)
+            return;
+        if (handle is { Unrepeatable: > 0, Replies.Count: > 0 })
+            NoteWrite(handle, reached);
+        if (reached is null && NeedsLeadersMutations(handle))
+            outcome = handle.Unrepeatable > 0 ? RunOutcome.Lost : otherwise;
+        Finish(handle, outcome);
+    }
+
+    // Without them the client would not read its own write, which may even be lost.
+    private bool NeedsLeadersMutations(SessionHandle handle)
+    {
+        // A round's reply is committed.
+        if (!IsPeer || handle.Target == Target.Round)
+            return false;
+        // A pop is delivered all the same: a job that runs twice is better than one that is lost.
+        return !handle.Client.IsInBlockingCommand;
+    }
+
+    private void NoteWrite(SessionHandle handle, Position? reached)
+    {
+        var writes = handle.Client.WritesIn(group);
+        if (handle.Target != Target.Round)
+        {
+            writes.Note(Node, reached?.Number ?? _number);
+            return;
+        }
+        var (origin, number) = reached?.Committed ?? _committed.GetValueOrDefault();
+        writes.Note(origin, number);
+    }
+
+    private void Finish(SessionHandle handle, RunOutcome outcome)
+    {
+        handle.Attempt++;
+        // Only a round can tell that an earlier attempt was not committed.
+        if (outcome != RunOutcome.Ran && handle is { Repeats: > 0, Replies.Count: 0 })
+            outcome = RunOutcome.InDoubt;
+        if (outcome is RunOutcome.Failed or RunOutcome.InDoubt)
+        {
+            Close(handle);
+            handle.Client.OnSessionLost(handle);
+        }
+
+        if (outcome != RunOutcome.InDoubt)
+            handle.Client.OnEnded(handle, outcome);
+        else if (handle.Request is not null)
+            Repeat(handle);
+        else
+            handle.Client.OnEnded(handle, RunOutcome.Lost);
+    }
+}
