@@ -57,8 +57,12 @@ internal static class RuntimeSettings
     }
 
     /// <summary>Takes over the peers that a write needs.</summary>
-    public static void Apply(NodeSettings settings, ReplicaMinimum minimum) =>
-        (minimum.Replicas, minimum.MaxLagSeconds) = (settings.MinReplicasToWrite, settings.MinReplicasMaxLagSeconds);
+    public static void Apply(NodeSettings settings, ReplicaMinimum minimum)
+    {
+        minimum.Replicas = settings.MinReplicasToWrite;
+        // Half a second must not become 0, which turns the limit off.
+        minimum.MaxLagSeconds = (int)Math.Ceiling(settings.MinReplicasMaxLag.TotalSeconds);
+    }
 
     private static IEnumerable<Setting> OfGateway(
         NodeSettings settings, NodeEndpoints endpoints, ClientRegistry clients) =>

@@ -69,7 +69,7 @@ public sealed record NodeSettings
     public int MinReplicasToWrite { get; init; }
 
     /// <summary><c>kv.consistency.min-replicas-max-lag</c>: for how long a silent peer still counts.</summary>
-    public int MinReplicasMaxLagSeconds { get; init; } = 10;
+    public TimeSpan MinReplicasMaxLag { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary><c>kv.limits.tracked-keys</c>: the size of the table of CLIENT TRACKING.</summary>
     public int TrackedKeys { get; init; } = ClientTracking.DefaultMaxKeys;

@@ -50,7 +50,8 @@ internal static class NodeSettingsReader
                 : throw new NodeSettingsException("kv.notify-keyspace-events: " + KeyspaceEvents.Refusal),
             Limits = limits.WithValueBytes(limits.MaxValueBytes),
             MinReplicasToWrite = Number(config, "kv.consistency.min-replicas-to-write", 0, int.MaxValue),
-            MinReplicasMaxLagSeconds = WholeSeconds(config, "kv.consistency.min-replicas-max-lag"),
+            MinReplicasMaxLag = TimeSpan.FromMilliseconds(
+                Milliseconds(config, "kv.consistency.min-replicas-max-lag", 0, int.MaxValue)),
             TrackedKeys = Number(config, "kv.limits.tracked-keys", 0, int.MaxValue),
             RedisVersion = ReadRedisVersion(config),
             Databases = Number(config, "kv.databases", StorageKey.FirstDatabases, StorageKey.MaxDatabases),
@@ -304,15 +305,6 @@ internal static class NodeSettingsReader
     // An hour is longer than any of them makes sense.
     private static int Milliseconds(Config config, string path, int min, int max = 3_600_000) =>
         InRange(path, (long)config.ReadDuration(path).TotalMilliseconds, min, max);
-
-    // A fraction would be cut off, and half a second would turn the setting off.
-    private static int WholeSeconds(Config config, string path)
-    {
-        var duration = config.ReadDuration(path);
-        if (duration.Ticks % TimeSpan.TicksPerSecond != 0)
-            throw new NodeSettingsException($"{path} is {duration.TotalSeconds}s; it takes whole seconds.");
-        return InRange(path, (long)duration.TotalSeconds, 0, int.MaxValue);
-    }
 
     private static int InRange(string path, long value, int min, int max) =>
         value >= min && value <= max

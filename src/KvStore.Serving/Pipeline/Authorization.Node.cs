@@ -29,6 +29,8 @@ internal sealed partial class Authorization
         return minimum.IsMissed ? ReplicaMinimum.Refusal : null;
     }
 
+    private bool LacksReplicas(CommandSpec spec, ClientSession session) => minimum.IsMissed && Writes(spec, session);
+
     // A script counts only once it calls a write, or declares that it may.
     private static bool Writes(CommandSpec spec, ClientSession session)
     {

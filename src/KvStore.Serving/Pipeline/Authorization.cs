@@ -49,7 +49,7 @@ internal sealed partial class Authorization(
         var spec = context.Spec;
         if (checks.Has(Checks.Node) && RefusalByNode(spec, route.IsInGroup, in state) is { } refusal)
             return Verdict.Refuse(refusal);
-        if (checks.Has(Checks.Replicas) && route.RunsHere && Writes(spec, context.Session))
+        if (checks.Has(Checks.Replicas) && route.RunsHere && LacksReplicas(spec, context.Session))
             return Verdict.Refuse(ReplicaMinimum.Refusal, spec.Role);
         var mayBeLarge = !state.TakesAll || spec.Role == TransactionRole.Executes;
         if (mayBeLarge && RefusalByMemory(route, in context) is { } tooLarge)

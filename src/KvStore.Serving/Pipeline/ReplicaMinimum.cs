@@ -13,6 +13,9 @@ public sealed class ReplicaMinimum(HealthTracker health)
     /// <summary>Redis's error.</summary>
     public const string Refusal = "NOREPLICAS Not enough good replicas to write.";
 
+    /// <summary>The most that a node's own setting takes, which CONFIG REWRITE writes: about 24 days.</summary>
+    private const int LongestLagSeconds = int.MaxValue / 1000;
+
     /// <summary>The peers that a write needs; 0 for no limit.</summary>
     public int Replicas { get; set; }
 
@@ -44,6 +47,6 @@ public sealed class ReplicaMinimum(HealthTracker health)
         Setting.Number(name, 0, int.MaxValue, () => Replicas, v => Replicas = (int)v).Shared("min-replicas-to-write");
 
     private Setting MaxLag(string name) =>
-        Setting.Number(name, 0, int.MaxValue, () => MaxLagSeconds, v => MaxLagSeconds = (int)v)
+        Setting.Number(name, 0, LongestLagSeconds, () => MaxLagSeconds, v => MaxLagSeconds = (int)v)
             .Shared("min-replicas-max-lag");
 }

@@ -82,12 +82,15 @@ public sealed class ReplicaMinimumTests : IDisposable
         _nodes.Connect("n3").Lines("INCR k").ShouldBe("2");
     }
 
-    [Fact]
-    public void A_follower_relays_the_refusal_of_its_leader()
+    [Theory]
+    [InlineData("default")]
+    [InlineData("quorum")]
+    [InlineData("linearizable")]
+    public void A_follower_relays_the_refusal_of_its_leader(string level)
     {
         Require(replicas: 3);
 
-        _nodes.Connect("n3").Lines("INCR k", "GET k").ShouldBe($"{Refused} 1");
+        _nodes.Connect("n3").Lines($"CONSISTENCY {level}", "INCR k", "GET k").ShouldBe($"OK {Refused} 1");
     }
 
     [Fact]
