@@ -146,6 +146,8 @@ internal static class HashCommands
 
     private static bool TrySet(ref CommandContext context, out int added)
     {
+        if (context.Count == 4)
+            return TrySetOne(ref context, out added);
         added = 0;
         if (context.Count % 2 != 0)
         {
@@ -155,9 +157,19 @@ internal static class HashCommands
         if (!Fit(ref context, 2, context.Count))
             return false;
         WriteLimit.Check(context[1].Length, (context.Count - 2) / 2);
-        if (context.Count > 4)
-            added = SetSeveral(ref context);
-        else if (context.Keyspace.Hashes.Set(context[1], context[2], context[3]))
+        added = SetSeveral(ref context);
+        return true;
+    }
+
+    // Most calls have one field, which needs neither a loop nor the limit on repeated keys.
+    private static bool TrySetOne(ref CommandContext context, out int added)
+    {
+        var field = context[2];
+        var value = context[3];
+        added = 0;
+        if ((long)field.Length + value.Length > context.Limits.MaxValueBytes)
+            return RefuseField(ref context, (long)field.Length + value.Length);
+        if (context.Keyspace.Hashes.Set(context[1], field, value))
             added = 1;
         return true;
     }
@@ -184,11 +196,15 @@ internal static class HashCommands
         for (var i = first; i < end; i += 2)
         {
             var bytes = (long)context[i].Length + context[i + 1].Length;
-            if (bytes <= context.Limits.MaxValueBytes)
-                continue;
-            context.ExceedLimit(RequestError.FieldTooLong(bytes, context.Limits).Message);
-            return false;
+            if (bytes > context.Limits.MaxValueBytes)
+                return RefuseField(ref context, bytes);
         }
         return true;
+    }
+
+    private static bool RefuseField(ref CommandContext context, long bytes)
+    {
+        context.ExceedLimit(RequestError.FieldTooLong(bytes, context.Limits).Message);
+        return false;
     }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using KvStore.Commands.Execution;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
@@ -14,6 +15,7 @@ internal sealed partial class Authorization
     private readonly Replica _replica = views.Replica;
 
     /// <summary>Whether a connection has selected a database that older nodes lack.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool IsTooEarlyFor(ClientSession session)
     {
         if (session.Database < StorageKey.FirstDatabases)

@@ -43,7 +43,7 @@ internal sealed class ClientPause(CommandViews views, FunctionLibraries librarie
 
     /// <summary>True when the command has to wait. One that has begun does not.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public bool Holds(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
+    public bool Holds(CommandSpec spec, in RequestArguments arguments, ClientSession session) =>
         _until != 0 && HoldsNow(spec, arguments, session);
 
     /// <summary>

@@ -25,7 +25,11 @@ internal static class ServerContext
     extension(in CommandContext context)
     {
         /// <summary>The connection that asks.</summary>
-        public ClientSession Session => Unsafe.As<ClientSession>(context.Client);
+        public ClientSession Session
+        {
+            [MethodImpl(MethodImplOptions.AggressiveInlining)]
+            get => Unsafe.As<ClientSession>(context.Client);
+        }
 
         /// <summary>The process.</summary>
         public IServerInfo Server => context.Parts.Views.Server;
