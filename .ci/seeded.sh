@@ -3,6 +3,7 @@
 # Each mode is a set of options of `kv-sim run`.
 safety_modes=(
   "" --quorum --linearizable --leader "--leader --calm"
+  "--resets "{--leader,--collections,"--groups --leader"}
   --collections{," --calm"," --linearizable"," --linearizable --calm"}
   --groups{," --calm"," --quorum"," --linearizable"," --leader"," --leader --calm"}
   "--groups --collections"{," --calm"," --linearizable"}

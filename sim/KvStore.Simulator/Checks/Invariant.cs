@@ -117,7 +117,7 @@ internal abstract class Invariant(RunView view)
     {
     }
 
-    /// <summary>An event has run; called only in runs with upgrades, since it is costly.</summary>
+    /// <summary>An event has run; called only in runs with upgrades or bad links, since it is costly.</summary>
     public virtual void AfterEvent()
     {
     }

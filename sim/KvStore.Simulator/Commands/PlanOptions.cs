@@ -47,6 +47,9 @@ internal sealed class PlanOptions
     private readonly Option<bool> _calm =
         new("--calm") { Description = "No faults: sound networks, disks and clocks. No command may fail." };
 
+    private readonly Option<bool> _resets =
+        new("--resets") { Description = "With --leader or --collections: only short resets, and loss on all links." };
+
     private readonly Option<bool> _liveness =
         new("--liveness") { Description = "Only a majority is healed, and must serve without an operator." };
 
@@ -67,38 +70,19 @@ internal sealed class PlanOptions
     private Option<bool>[] Switches =>
     [
         _liveness, _groups, _pins, _disasters, _quorum, _linearizable, _leader, _collections, _chunks, _forgets, _calm,
-        _upgrades, _bulk, _pipelines, _overload, _resizes, _mishaps, _watch, _modules, _cold,
+        _upgrades, _bulk, _pipelines, _overload, _resizes, _mishaps, _watch, _modules, _cold, _resets,
     ];
 
     /// <summary>Gives a command these options.</summary>
     public void AddTo(Command command)
     {
-        AtLeastOne(_nodes);
-        AtLeastOne(_clients);
-        AtLeastOne(_think);
-        command.Options.Add(_nodes);
-        command.Options.Add(_clients);
-        command.Options.Add(_think);
-        command.Options.Add(_calm);
-        command.Options.Add(_quorum);
-        command.Options.Add(_linearizable);
-        command.Options.Add(_leader);
-        command.Options.Add(_collections);
-        command.Options.Add(_chunks);
-        command.Options.Add(_bulk);
-        command.Options.Add(_modules);
-        command.Options.Add(_cold);
-        command.Options.Add(_pipelines);
-        command.Options.Add(_forgets);
-        command.Options.Add(_groups);
-        command.Options.Add(_pins);
-        command.Options.Add(_disasters);
-        command.Options.Add(_upgrades);
-        command.Options.Add(_liveness);
-        command.Options.Add(_overload);
-        command.Options.Add(_resizes);
-        command.Options.Add(_mishaps);
-        command.Options.Add(_watch);
+        foreach (var number in Numbers)
+        {
+            AtLeastOne(number);
+            command.Options.Add(number);
+        }
+        foreach (var option in Switches)
+            command.Options.Add(option);
         command.Validators.Add(result =>
         {
             if (Array.Find([_liveness, _overload], result.GetValue) is { } mode
@@ -110,6 +94,8 @@ internal sealed class PlanOptions
                 result.AddError($"{growth.Name} needs --linearizable, and no --groups or --upgrades.");
             if (result.GetValue(_mishaps) && (result.GetValue(_calm) || result.GetValue(_resizes)))
                 result.AddError("--mishaps does not combine with --calm or --resizes.");
+            if (result.GetValue(_resets) && !result.GetValue(_leader) && !result.GetValue(_collections))
+                result.AddError("--resets needs --leader or --collections.");
             var hasModel = result.GetValue(_groups) || result.GetValue(_quorum) || result.GetValue(_linearizable);
             if (result.GetValue(_disasters) && (!hasModel || result.GetValue(_calm)))
                 result.AddError("--disasters needs --groups, --quorum or --linearizable, and no --calm.");
@@ -144,8 +130,9 @@ internal sealed class PlanOptions
             plan = LeaderPlan.Of(plan);
         if (isStrong)
             plan = ConsensusPlan.Of(plan, level);
-        if (parsed.GetValue(_calm))
+        if (parsed.GetValue(_calm) || parsed.GetValue(_resets))
             plan = CalmPlan.Of(plan);
+        plan = parsed.GetValue(_resets) ? BadLinksPlan.Of(plan) : plan;
         plan = parsed.GetValue(_resizes) ? GrowthPlan.WithResizes(plan) : plan;
         plan = parsed.GetValue(_mishaps) ? GrowthPlan.WithMishap(plan) : plan;
         if (parsed.GetValue(_chunks))

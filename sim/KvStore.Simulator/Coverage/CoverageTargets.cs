@@ -234,7 +234,7 @@ internal static class CoverageTargets
     [
         .. Enum.GetValues<FaultKind>()
             .Where(static kind => kind is < FaultKind.MoveLeader and not FaultKind.ChangeVoters
-                or FaultKind.WrongMembership or >= FaultKind.Suspend)
+                or FaultKind.WrongMembership or (>= FaultKind.Suspend and < FaultKind.Reset))
             .Select(TargetOf),
         .. Aftermath, .. Network, .. Disk, .. Log, .. Recovery, .. Replica, .. Membership, .. Logged, .. Remoting, .. Clients, .. Checks,
     ];

@@ -196,6 +196,7 @@ internal sealed partial class FaultInjector(
             Rebalances.Request(fault, machine, other),
         FaultKind.DelayRenewal => new RenewalDelays(plan, cluster, queue, Inject).Await(fault),
         FaultKind.FailInMove => Rebalances.Await(fault),
+        FaultKind.Loss => Partitions.Lose(fault),
         _ => Partitions.Divide(fault, machine, other),
     };
 

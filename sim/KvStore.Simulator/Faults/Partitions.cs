@@ -34,6 +34,12 @@ internal sealed class Partitions(SimulatedCluster cluster, EventQueue queue, Fau
         return cut.Count > 0;
     }
 
+    public bool Lose(Fault fault)
+    {
+        cluster.Network.Faults = cluster.Network.Faults with { Loss = fault.Value / 100.0 };
+        return true;
+    }
+
     private static bool IsCut(Fault fault, Machine machine, Machine other, Machine from, Machine to) =>
         fault.Kind switch
     {
@@ -41,6 +47,7 @@ internal sealed class Partitions(SimulatedCluster cluster, EventQueue queue, Fau
         FaultKind.Halves => Side(fault, from) != Side(fault, to),
         FaultKind.Bridge => from != machine && to != machine && Side(fault, from) != Side(fault, to),
         FaultKind.OneWay or FaultKind.Clog => from == machine && to == other,
+        FaultKind.Reset => (from == machine && to == other) || (from == other && to == machine),
         FaultKind.Mute => from == machine,
         FaultKind.Deafen => to == machine,
         FaultKind.OneWayBetweenGroups =>

@@ -194,6 +194,12 @@ internal enum FaultKind
     /// odd value once in a snapshot. Then the whole group restarts.
     /// </summary>
     RotBesideLaggard,
+
+    /// <summary>Two machines can't talk to each other. This and the following occur only in their own modes.</summary>
+    Reset,
+
+    /// <summary>From now on, all links lose the percentage of messages that the value gives.</summary>
+    Loss,
 }
 
 /// <summary>One fault of a schedule.</summary>

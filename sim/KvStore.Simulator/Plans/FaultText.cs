@@ -25,6 +25,8 @@ internal static class FaultText
             FaultKind.Halves => $"cut the network into {Sides(fault)} for {time}",
             FaultKind.Bridge => $"cut the network into {Sides(fault)}, {a} reaching both, for {time}",
             FaultKind.OneWay => $"nothing of {a} reaches {b} for {time}",
+            FaultKind.Reset => $"reset the connections between {a} and {b} for {time}",
+            FaultKind.Loss => $"all links lose {fault.Value} % of the messages",
             FaultKind.Clog => $"what {a} sends {b} arrives after {time}",
             FaultKind.DiskFull => $"the disk of {a} is full for {time}",
             FaultKind.DiskStall => $"the disk of {a} answers nothing for {time}",

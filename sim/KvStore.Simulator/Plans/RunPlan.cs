@@ -76,6 +76,9 @@ internal sealed record RunPlan
     /// <summary>True when there are no faults and the timeouts are the defaults: no command may fail.</summary>
     public bool IsCalm { get; init; }
 
+    /// <summary>True if a calm run has resets and loss after all. Commands may then get errors.</summary>
+    public bool HasBadLinks { get; init; }
+
     /// <summary>The number of groups. Machines are dealt to them in turn.</summary>
     public int Groups { get; init; } = 1;
 

@@ -141,6 +141,7 @@ internal sealed class Invariants
         new BankKeepsItsTotal(view),
         new RenewalsKeepTheirValues(view),
         new OnlyCommittedIsSeen(view),
+        .. view.Groups.Select(static group => new BadLinksKeepOneLeader(group)),
         new LeaderIsLinearizable(view),
         new WatchedKeysAreUnchanged(view),
         new RequestsRunOnce(view),

@@ -166,7 +166,7 @@ internal sealed class Simulation
             {
                 _cluster.Watch();
                 _view.Periods.Look();
-                if (_plan.HasUpgrades)
+                if (_plan.HasUpgrades || _plan.HasBadLinks)
                     _invariants.AfterEvent();
             }
             _invariants.AtCheckpoint();

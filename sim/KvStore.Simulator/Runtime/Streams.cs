@@ -83,6 +83,9 @@ internal sealed class Streams(long seed)
     /// <summary>The faults that aim at cold values.</summary>
     public Random ColdFaults { get; } = Of(seed, 93);
 
+    /// <summary>The resets and the loss of a run with bad links.</summary>
+    public Random BadLinks { get; } = Of(seed, 94);
+
     /// <summary>Latencies and faults of a disk's reads of cold values.</summary>
     public static Random ValueReads(long seed, int machine) => Of(seed, 1_000 + machine);
 

@@ -89,6 +89,20 @@ internal sealed class PeerConnection(
         }
     }
 
+    /// <summary>Waits for the end of an idle connection, and returns whether the peer has closed it in order.</summary>
+    public async Task<bool> AwaitCloseAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            return await stream.ReadAsync(new byte[1], cancellation) == 0;
+        }
+        catch (Exception error)
+            when (error is IOException or SocketException or ObjectDisposedException or OperationCanceledException)
+        {
+            return false;
+        }
+    }
+
     /// <summary>Tells the peer that nothing more comes; reading goes on.</summary>
     public void EndSending()
     {

@@ -17,30 +17,32 @@ internal sealed class PeerDialer(Address self, TransportContext context)
     /// <summary>Outside messages in flight. A node sends eight probes a round, and one move to each member.</summary>
     private const int MaxOutsideCalls = 256;
 
-    /// <summary>A dying process may still accept the first probe, and its last messages may arrive after it.</summary>
-    private static readonly int[] ProbeDelaysMs = [0, 50, 150];
+    /// <summary>A proxy that restarts may listen again at once, and a dead peer's last messages may be late.</summary>
+    private static readonly int[] ProbeDelaysMs = [50, 50, 100];
 
     private readonly Dictionary<Address, (bool WasConnected, string? LastFailure)> _history = [];
     private int _outsideCalls;
 
-    /// <summary>Opens the two connections of an association.</summary>
+    /// <summary>Opens the connections of an association.</summary>
     /// <exception cref="IOException">The peer can't be reached or refuses this node; the log says why.</exception>
-    public async Task<(PeerConnection Control, PeerConnection Data)> OpenAsync(
-        Address peer, CancellationToken cancellation)
+    public async Task<OutboundConnections> OpenAsync(Address peer, CancellationToken cancellation)
     {
-        var identity = new PeerIdentity(self, RandomNumberGenerator.GetInt32(int.MaxValue));
-        PeerConnection? control = null;
+        var identity = new PeerIdentity(self, RandomNumberGenerator.GetInt32(1, int.MaxValue));
+        PeerConnection? control = null, data = null;
         try
         {
             control = await CallAsync(new Hello(Channel.Control, identity, peer), cancellation);
-            var data = await CallAsync(new Hello(Channel.Data, identity, peer), cancellation);
+            data = await CallAsync(new Hello(Channel.Data, identity, peer), cancellation);
+            var lifeline = await CallAsync(new Hello(Channel.Outside, identity, peer), cancellation);
             Record(peer, failure: null);
-            return (control, data);
+            return new(control, data, lifeline);
         }
         catch (Exception error) when (IsCallFailure(error))
         {
             if (control is not null)
                 await control.DisposeAsync();
+            if (data is not null)
+                await data.DisposeAsync();
             if (error is not (SocketException or OperationCanceledException))
                 context.CountFailure(error);
             var reason = error is OperationCanceledException ? "no answer in time" : error.Message;
@@ -166,3 +168,6 @@ internal sealed class PeerDialer(Address self, TransportContext context)
         _history[peer] = (wasConnected || failure is null, failure);
     }
 }
+
+/// <summary>The connections of an outbound association. The last is its <see cref="Transport.Lifeline"/>.</summary>
+internal sealed record OutboundConnections(PeerConnection Control, PeerConnection Data, PeerConnection Lifeline);

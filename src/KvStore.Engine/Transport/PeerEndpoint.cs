@@ -58,7 +58,7 @@ internal sealed class PeerEndpoint : Setup, IDisposable
     /// <summary>Receives the sender and the content of each Direct frame, and must copy what it keeps.</summary>
     public Action<Address, ReadOnlySpan<byte>>? OnDirect { get; set; }
 
-    /// <summary>Receives the address of a peer whose association has ended and whose port is closed.</summary>
+    /// <summary>Receives the address of a peer that has closed its <see cref="Lifeline"/> and its port.</summary>
     public Action<Address>? OnStopped { get; set; }
 
     /// <summary>Gives the endpoint to the next actor system, even if the previous one has not detached.</summary>
@@ -83,10 +83,11 @@ internal sealed class PeerEndpoint : Setup, IDisposable
         {
             try
             {
-                var (control, data) = await _dialer.OpenAsync(remote.WithProtocol(Address.Protocol), attempt.Token);
-                var association = new PeerAssociation(TransportAddress, remote, control, Context, isInbound: false);
+                var opened = await _dialer.OpenAsync(remote.WithProtocol(Address.Protocol), attempt.Token);
+                var association = new PeerAssociation(
+                    TransportAddress, remote, opened.Control, Context, isInbound: false);
                 _ = Loop.RunAsync(() => Task.WhenAll(
-                    RunOutboundAsync(association, akka, control, data), attempt.EndWithAsync(association)));
+                    RunOutboundAsync(association, akka, opened), attempt.EndWithAsync(association)));
                 return association;
             }
             catch
@@ -147,8 +148,14 @@ internal sealed class PeerEndpoint : Setup, IDisposable
     {
         Channel.Control => ServeControlAsync(call),
         Channel.Data => ServeDataAsync(call),
-        _ => ServeOutsideAsync(call),
+        _ => AssociationOf(call) is { } association ? ServeLifelineAsync(call, association) : ServeOutsideAsync(call),
     };
+
+    private PeerAssociation? AssociationOf(InboundCall call)
+    {
+        lock (_gate)
+            return _inbound.GetValueOrDefault(call.Hello.Sender);
+    }
 
     private async Task ServeControlAsync(InboundCall call)
     {
@@ -180,15 +187,18 @@ internal sealed class PeerEndpoint : Setup, IDisposable
 
     private async Task ServeDataAsync(InboundCall call)
     {
-        PeerAssociation? association;
-        lock (_gate)
-            association = _inbound.GetValueOrDefault(call.Hello.Sender);
-        if (association is null)
-            throw new RefusedException("it opens a data connection without a control connection");
+        var association = AssociationOf(call)
+            ?? throw new RefusedException("it opens a data connection without a control connection");
         await call.AcceptAsync();
         var from = call.Hello.Sender.Address;
         call.Connection.OnDirect = content => OnDirect?.Invoke(from, content);
         await association.RunDataAsync(call.Connection);
+    }
+
+    private async Task ServeLifelineAsync(InboundCall call, PeerAssociation association)
+    {
+        await call.AcceptAsync();
+        await Lifeline.HoldAsync(call.Connection, association.Ended, _closing.Token);
     }
 
     private async Task ServeOutsideAsync(InboundCall call)
@@ -210,23 +220,22 @@ internal sealed class PeerEndpoint : Setup, IDisposable
     }
 
     private async Task RunOutboundAsync(
-        PeerAssociation association,
-        TaskCompletionSource<IAssociationEventListener> akka,
-        PeerConnection control,
-        PeerConnection data)
+        PeerAssociation association, TaskCompletionSource<IAssociationEventListener> akka, OutboundConnections opened)
     {
         var peer = association.RemoteAddress.WithProtocol(Address.Protocol);
         lock (_gate)
             _outbound[peer] = association;
-        await using (control)
-        await using (data)
-            await Task.WhenAll(association.RunDataAsync(data), RunAsync(association, akka));
+        await using var lifeline = opened.Lifeline;
+        var hasClosed = Lifeline.WatchAsync(lifeline, association.Ended, _closing.Token);
+        await using (opened.Control)
+        await using (opened.Data)
+            await Task.WhenAll(association.RunDataAsync(opened.Data), RunAsync(association, akka));
         lock (_gate)
         {
             if (_outbound.GetValueOrDefault(peer) == association)
                 _outbound.Remove(peer);
         }
-        if (OnStopped is { } report && akka == Volatile.Read(ref _akka))
+        if (await hasClosed && OnStopped is { } report && akka == Volatile.Read(ref _akka))
             await _dialer.ProbeAsync(peer, report, _closing.Token);
     }
 

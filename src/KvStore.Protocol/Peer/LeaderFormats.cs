@@ -12,12 +12,12 @@ namespace KvStore.Protocol.Peer;
 /// disk  replica 8, condition 1, delay-ms 8, is-stuck 1, asks-peers 1
 /// reach replica 8, receiver 8, sequence 8, sent 8, echo 8, state 1, is in core 1, coverage 4 × 4, followers 4,
 ///       majority leader 8, voters; from protocol 17: receiver lags 1, sender is busy 1, backlog-ms 8,
-///       memory ceiling 8; from protocol 19: disk ceiling 8, longest write 8, has fixed ceiling 1
+///       memory ceiling 8; from protocol 19: disk ceiling 8, longest write 8, hot ceiling 8, asks for report 1
 /// </code>
 /// </summary>
 internal static class LeaderFormats
 {
-    private const int ReportBytes = 114;
+    private const int ReportBytes = 115;
 
     public static IReadOnlyList<ByteFormat<PeerMessage>> All { get; } =
     [
@@ -70,6 +70,7 @@ internal static class LeaderFormats
         to.Int64(verdict.DiskCeilingBytes);
         to.Int64(verdict.WriteBytes);
         to.Int64(verdict.HotCeilingBytes);
+        to.Flag(verdict.AsksForReport);
     }
 
     private static ReachReport ReadReport(ref ByteReader from) => new(
@@ -87,6 +88,7 @@ internal static class LeaderFormats
         return verdict with
         {
             DiskCeilingBytes = from.Number(), WriteBytes = from.Number(), HotCeilingBytes = from.Number(),
+            AsksForReport = from.Flag(),
         };
     }
 

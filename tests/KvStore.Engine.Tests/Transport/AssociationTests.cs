@@ -54,6 +54,33 @@ public sealed class AssociationTests
         (await stopped.Task.WaitAsync(TestNode.Patience)).ShouldBe(b.Address);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Only_an_orderly_close_of_the_lifeline_shows_that_a_peer_has_ended(bool isReset)
+    {
+        using var proxy = new TestProxy();
+        await using var a = await TestNode.StartAsync();
+        await using var b = await TestNode.StartAsync(proxy.Settings);
+        proxy.ForwardTo(b.Endpoint.BoundPort);
+
+        var hasEnded = await a.Endpoint.Loop.RunAsync(async () =>
+        {
+            var dialer = new PeerDialer(a.Address, a.Endpoint.Context);
+            var (control, data, lifeline) = await dialer.OpenAsync(b.Address, CancellationToken.None);
+            await using (control)
+            await using (data)
+            await using (lifeline)
+            {
+                var watch = Lifeline.WatchAsync(lifeline, new TaskCompletionSource().Task, CancellationToken.None);
+                (isReset ? (Action)proxy.Reject : proxy.Dispose)();
+                return await watch;
+            }
+        });
+
+        hasEnded.ShouldBe(!isReset);
+    }
+
     [Fact]
     public async Task A_probe_of_a_running_peer_reports_nothing()
     {

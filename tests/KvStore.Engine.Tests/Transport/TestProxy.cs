@@ -33,6 +33,14 @@ internal sealed class TestProxy : IDisposable
             client.Dispose();
     }
 
+    /// <summary>Resets the connections and refuses new ones, as a firewall does.</summary>
+    public void Reject()
+    {
+        _listener.Dispose();
+        foreach (var client in _open)
+            client.Client?.Close(timeout: 0);
+    }
+
     public void Dispose()
     {
         _listener.Dispose();

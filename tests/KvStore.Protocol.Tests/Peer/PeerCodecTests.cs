@@ -126,7 +126,7 @@ public sealed class PeerCodecTests
         new ReachReport(
             new(1), new(2), 3, 4, 5, new(HealthState.Healthy, true, new(6, 7, 8, 9), 10, new(11)), [new(12)]),
         new ReachReport(new(1), new(2), 3, 4, 5, default, []) { Verdict = new(true, false, 6, 7) },
-        new ReachReport(new(1), new(2), 3, 4, 5, default, []) { Verdict = new(true, false, 6, 7, 8, 9, 10) },
+        new ReachReport(new(1), new(2), 3, 4, 5, default, []) { Verdict = new(true, false, 6, 7, 8, 9, 10, true) },
         new Marker(new(1), 2, IsEcho: true),
         new MessagePart(new(1), 2, (byte)'M', TotalBytes: 9, Offset: 3, new byte[] { 4, 5 }),
         new WindowProbe(new(1), 2, IsEcho: true),

@@ -117,6 +117,13 @@ public sealed class SeedTests
         " --overload");
 
     [Fact]
+    [Trait("Category", "Gate")]
+    public void Resets_and_loss_on_all_links_leave_one_leader() => Pass(
+        new SweepSettings(11, Count: 1, Limit: null, Jobs: 1, StopsAtFirst: false),
+        static seed => BadLinksPlan.Of(CalmPlan.Of(WithLeader(seed))),
+        " --leader --resets");
+
+    [Fact]
     public void Every_kind_of_fault_is_drawn()
     {
         var drawn = Enumerable.Range(1, 200)
@@ -124,6 +131,7 @@ public sealed class SeedTests
                 .Concat(GrowthPlan.WithResizes(WithLeader(seed)).Schedule)
                 .Concat(GrowthPlan.WithMishap(WithLeader(seed)).Schedule)
                 .Concat(CalmPlan.Of(WithLeader(seed)).Schedule)
+                .Concat(BadLinksPlan.Of(WithLeader(seed)).Schedule)
                 .Concat(LeaderPlan.WithCollections(PlanGenerator.Draw(seed)).Schedule)
                 .Concat(WithGroups(seed, static plan => plan).Schedule)
                 .Concat(GroupPlan.WithPins(WithGroups(seed, static plan => plan)).Schedule))

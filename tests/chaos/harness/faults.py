@@ -59,6 +59,18 @@ def loss(cluster: Cluster, host: int, percent: int) -> Iterator[None]:
 
 
 @contextlib.contextmanager
+def reset(cluster: Cluster, host: int, peer: int) -> Iterator[None]:
+    """Answers each packet between two hosts with a reset, as a firewall does. New connections are refused."""
+    for ends in (f"-i v{host} -o v{peer}", f"-i v{peer} -o v{host}"):
+        rule = f"{ends} -p tcp -j REJECT --reject-with tcp-reset"
+        cluster.within(cluster.network.router, f"iptables -w -A FORWARD {rule}")
+    try:
+        yield
+    finally:
+        cluster.within(cluster.network.router, "iptables -w -F FORWARD")
+
+
+@contextlib.contextmanager
 def slow_link(cluster: Cluster, hosts: list[int], kilobits: int, only_sending: bool = False) -> Iterator[None]:
     """Limits what each of the hosts sends and receives in a second."""
     network = cluster.network

@@ -23,7 +23,7 @@ internal sealed class CalmClustersAnswer(RunView view) : Invariant(view)
 
     public override string Name => "no failure without a fault";
 
-    public override bool Applies => View.Plan.IsCalm || HidesFailovers;
+    public override bool Applies => View.Plan is { IsCalm: true, HasBadLinks: false } || HidesFailovers;
 
     // The other voters must be a majority, and level all needs the leader too.
     private bool HidesFailovers =>

@@ -12,7 +12,7 @@ internal sealed class WaitersAreServed(RunView view) : Invariant(view)
 
     public override string Name => "waiters are served";
 
-    public override bool Applies => View.Plan is { IsCalm: true, Workload.Collections: true };
+    public override bool Applies => View.Plan is { IsCalm: true, HasBadLinks: false, Workload.Collections: true };
 
     public override void OnReturned(ClientOperation operation)
     {

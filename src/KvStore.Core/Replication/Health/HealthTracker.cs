@@ -48,6 +48,9 @@ public sealed class HealthTracker
     /// <summary>The same for a round. A timeout that the operator has chosen stays as it is.</summary>
     public long QuorumPatienceMs => _context.Settings.QuorumTimeoutMs == DefaultQuorumTimeoutMs ? PatienceMs : 0;
 
+    /// <summary>False while all nodes answer and can log, however bad their links are.</summary>
+    public bool SeesOutage => Disks.Own.IsFault || All.Any(static node => node.HasOutage || node.IsCutOff);
+
     /// <summary>The records of all other nodes.</summary>
     public Dictionary<IncarnationId, PeerHealth>.ValueCollection All => _nodes.Values;
 
@@ -152,7 +155,7 @@ public sealed class HealthTracker
             case ReachReport report when report.Receiver == Self && Of(report.Replica) is { Exchange: { } trips } node:
                 var hadEcho = trips.EchoMs != 0;
                 node.OnReport(report);
-                if (!hadEcho && trips.EchoMs != 0)
+                if ((!hadEcho && trips.EchoMs != 0) || report.Verdict is { AsksForReport: true })
                     Send(node);
                 break;
             default:
@@ -210,7 +213,7 @@ public sealed class HealthTracker
         {
             var hasNews = node.IsInGroup && (hasChanged || node.Lags != node.Exchange?.ToldLags);
             // Long enough to tell a node that it is not heard.
-            if ((isDue || hasNews) && node.SilentMs < _context.Times.PatienceMs)
+            if ((isDue || hasNews || AsksForReport(node)) && node.SilentMs < _context.Times.PatienceMs)
                 Send(node);
         }
     }
@@ -249,10 +252,16 @@ public sealed class HealthTracker
             Send(node);
     }
 
+    // Two lost reports in a row are common on a bad link, and must not look like silence.
+    private bool AsksForReport(PeerHealth node) =>
+        _context.ActiveProtocol >= ProtocolVersion.SafeTogether && node.Trips is { IsReportOverdue: true };
+
     private void Send(PeerHealth node)
     {
         var verdict = _context.ActiveProtocol >= ProtocolVersion.SafeTogether
-            ? new(node.Lags, IsBusy, _backlogMs, CeilingBytes, DiskCeilingBytes, WriteBytes, HotCeilingBytes)
+            ? new(
+                node.Lags, IsBusy, _backlogMs, CeilingBytes, DiskCeilingBytes, WriteBytes, HotCeilingBytes,
+                AsksForReport(node))
             : new HealthVerdict(node.Lags, IsBusy, _backlogMs, CeilingBytes);
         if (node.Exchange is { } trips && IsProbing)
             _context.Outbox.SendWithoutData(node.Node, trips.Next(_sent.Reach, _sent.Voters, verdict));

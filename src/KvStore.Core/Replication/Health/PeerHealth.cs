@@ -33,7 +33,7 @@ public sealed class PeerHealth
     /// <summary>The verdict on the node.</summary>
     public HealthState State =>
         _hasStopped || !IsWithin(_contactMs, Times.TimeoutMs) ? HealthState.Absent
-        : _lag.IsOn || IsStuck || Disk is { IsFault: true } ? HealthState.Lagging
+        : _lag.IsOn || HasDiskFault ? HealthState.Lagging
         : HealthState.Healthy;
 
     /// <summary>True unless it is absent.</summary>
@@ -44,6 +44,9 @@ public sealed class PeerHealth
 
     /// <summary>True if it is present, and no round trip to it is overdue.</summary>
     public bool Answers => IsPresent && Trips is not { IsOverdue: true };
+
+    /// <summary>True if it has not answered at some time within a probation, or its disk is at fault.</summary>
+    public bool HasOutage => !Answers || UpMs < Times.ProbationMs || HasDiskFault;
 
     /// <summary>True if its round trips make it lag. Its disk does not count, since it judges that itself.</summary>
     public bool Lags => _lag.IsOn;
@@ -59,7 +62,7 @@ public sealed class PeerHealth
     {
         HealthState.Healthy => HealthCause.None,
         _ when _hasStopped => HealthCause.Stopped,
-        _ when IsStuck || Disk is { IsFault: true } => HealthCause.Disk,
+        _ when HasDiskFault => HealthCause.Disk,
         HealthState.Absent => IsSilent ? HealthCause.Silent : HealthCause.Deaf,
         _ when IsWithin(_slowMs, Times.PatienceMs) || !Answers => HealthCause.Slow,
         _ => IsWithin(_lostMs, Times.ProbationMs) ? HealthCause.Loss : HealthCause.Recovering,
@@ -109,7 +112,10 @@ public sealed class PeerHealth
     internal DiskReport? Disk => IsWithin(_disk?.AtMs, Times.TimeoutMs) ? _disk?.Report : null;
 
     /// <summary>False while it lags after an outage or losses. Another leader may have a better link.</summary>
-    internal bool IsReliable => !Lags || (UpMs >= Times.ProbationMs && !IsWithin(_lostMs, Times.ProbationMs));
+    internal bool IsReliable => !Lags || CleanMs >= Times.ProbationMs;
+
+    /// <summary>The time since it last failed to answer, or one of its reports was lost.</summary>
+    internal long CleanMs => Math.Min(UpMs, _context.RunningMs - _lostMs ?? long.MaxValue);
 
     /// <summary>The elapsed time since its last status.</summary>
     internal long StatusAgeMs => _context.ElapsedMs - _statusMs ?? long.MaxValue;
@@ -117,12 +123,17 @@ public sealed class PeerHealth
     /// <summary>True if it is absent for another reason than that it does not hear this replica.</summary>
     internal bool IsSilent => _hasStopped || SilentMs >= Times.TimeoutMs;
 
-    /// <summary>The time since its last outage.</summary>
+    /// <summary>True if it reports that no majority of its group answers it.</summary>
+    internal bool IsCutOff => Report?.Reach.State == HealthState.Absent;
+
+    /// <summary>The time since it last failed to answer.</summary>
     internal long UpMs => _context.RunningMs - _absentMs ?? long.MaxValue;
 
     internal long SilentMs => _context.RunningMs - _heardMs ?? long.MaxValue;
 
     private HealthTimes Times => _context.Times;
+
+    private bool HasDiskFault => IsStuck || Disk is { IsFault: true };
 
     private long BacklogMs => Report?.Verdict?.BacklogMs ?? 0;
 
@@ -161,6 +172,7 @@ public sealed class PeerHealth
 
     internal void OnReport(ReachReport report)
     {
+        OnSignOfLife(isBusy: false);
         // Protocol 16 does not tell work from sickness.
         if (report.Verdict is not { SenderIsBusy: false })
             _busyMs = _context.RunningMs;

@@ -50,6 +50,10 @@ internal sealed class RoundTrips(ReplicaContext context, IncarnationId node)
     /// <summary>The time since the last report or busy signal.</summary>
     public long GapMs => context.RunningMs - _arrived?.RunningMs ?? 0;
 
+    /// <summary>True if a report is missing, and the last round trip has half of its time left at most.</summary>
+    public bool IsReportOverdue => IsConfirmed && GapMs > context.Settings.StatusIntervalMs
+        && context.RunningMs - _confirmedMs > context.Times.PauseMs;
+
     /// <summary>The <see cref="ReachReport.EchoMs"/> of a report that leaves now.</summary>
     public long EchoMs =>
         _arrived is { } at && IsRecent(at.RunningMs) ? Last!.SentMs + context.ElapsedMs - at.ElapsedMs : 0;

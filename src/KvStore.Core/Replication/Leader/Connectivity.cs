@@ -49,10 +49,10 @@ internal sealed class Connectivity(ReplicaContext context, Peers peers)
     }
 
     // Nodes notice a change at different moments, which must not make a follower look better than its leader. So
-    // only the leader counts a node that has just returned, or has just stopped.
+    // only the leader counts a node that has just returned, lost a report or stopped.
     private bool IsCovered(PeerHealth node) =>
         node.Trips is { IsConfirmed: true } && context.Leader.Leader is var leader
-        && (leader == Self || leader == node.Node || node.UpMs >= context.Times.TimeoutMs);
+        && (leader == Self || leader == node.Node || node.CleanMs >= context.Times.TimeoutMs);
 
     private bool Follows(Peer peer) =>
         context.Leader is { Term: > 0 } own && own.Leader == Self

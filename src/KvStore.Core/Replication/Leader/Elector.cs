@@ -9,7 +9,7 @@ internal sealed class Elector(
 {
     private readonly HealthTracker _health = peers.Health;
     private readonly MedianTime _median = new(context, peers);
-    private readonly Takeover _takeover = new(context, peers, causality, scheduler, links);
+    private readonly Takeover _takeover = new(context, peers, causality, scheduler);
     private readonly Hysteresis _outranked = new(context.Times.GraceMs);
     private bool _isChosen;
     private long _claims;

@@ -2,10 +2,9 @@ namespace KvStore.Core.Replication.Leader;
 
 /// <summary>
 /// The time between a claim and the first command. The claimant waits until its peers follow it, and applies what they
-/// had then, so that it misses no write of the former leader.
+/// had then. So it neither runs beside the former leader nor misses a write of it, unless some node has an outage.
 /// </summary>
-internal sealed class Takeover(
-    ReplicaContext context, Peers peers, Causality causality, SyncScheduler scheduler, Connectivity links)
+internal sealed class Takeover(ReplicaContext context, Peers peers, Causality causality, SyncScheduler scheduler)
 {
     // What each peer had applied when it first followed the claim.
     private readonly Dictionary<IncarnationId, VersionVector> _targets = [];
@@ -26,23 +25,41 @@ internal sealed class Takeover(
         var hasMajority = peers.Health.AreMajority(_targets.Keys.Where(peer => causality.Covers(_targets[peer])));
         var awaited = waitedMs < times.GraceMs ? live : live.FindAll(peer => IsWorthWaitingFor(peer, hasMajority));
         ahead = awaited.FindAll(IsAhead);
-        var hasHeardAll = awaited.TrueForAll(peer => _targets.ContainsKey(peer.Replica)) && !MayMissPeers(live);
+        var unheard = awaited.FindAll(peer => !_targets.ContainsKey(peer.Replica));
+        if (waitedMs < times.TimeoutMs && (unheard.Count > 0 || MayMissPeers(live)))
+            return false;
         // A key that had expired here when its renewal arrived looks absent until a session brings its value.
-        var awaitsValues = waitedMs < times.PatienceMs && live.Exists(scheduler.MayFetchMissing);
-        return (hasHeardAll || waitedMs >= times.TimeoutMs)
-            && !awaitsValues
-            && (ahead.Count == 0 || waitedMs >= context.Settings.SilenceMs);
+        if (waitedMs < times.PatienceMs && live.Exists(scheduler.MayFetchMissing))
+            return false;
+        return waitedMs >= context.Settings.SilenceMs || (ahead.Count == 0 && !unheard.Exists(MayStillFollow));
+    }
+
+    // It may be leading, or have just stopped. One whose leader is out of reach is on the other side of a partition.
+    private bool MayStillFollow(Peer peer)
+    {
+        if (peer.Health.HasOutage)
+            return false;
+        var leader = peer.Leader.Leader;
+        return leader == context.Identity.Incarnation || !peers.Health.Of(leader).HasOutage;
     }
 
     private bool IsAhead(Peer peer) => _targets.TryGetValue(peer.Replica, out var target) && !causality.Covers(target);
 
-    // A peer cannot send what it cannot log, and has acknowledged none of that. One that is only slow is awaited,
-    // because it may have handed the role over with acknowledged writes in flight.
-    private bool IsWorthWaitingFor(Peer peer, bool hasMajority) => peer.Health.Disk is not { IsStuck: true }
-        && !(hasMajority && (!peer.Health.IsReliable
-            || links.Of(peer.Replica)?.Coverage.CoreVoters < links.Own.Coverage.CoreVoters));
+    // A peer cannot send what it cannot log, and has acknowledged none of that. One that is only slow or loses messages
+    // is awaited, because it may be the former leader.
+    private bool IsWorthWaitingFor(Peer peer, bool hasMajority)
+    {
+        if (peer.Health.Disk is { IsStuck: true })
+            return false;
+        var hasFailingLinks = peer.Health.UpMs < context.Times.ProbationMs || MissesVoter(peer);
+        return !hasMajority || !hasFailingLinks;
+    }
 
-    // A new member may not have been heard yet. And a firewall or a proxy can refuse connections too, so only a
+    private bool MissesVoter(Peer peer) => peer.Health.Report is { } report && peers.All.Any(other =>
+        other != peer && other.Health.Answers && peers.Health.Votes(other.Replica)
+        && !report.Voters.Contains(other.Replica));
+
+    // A new member may not have been heard yet. And a proxy that stops looks like a peer that has ended, so only a
     // majority takes that for death before the timeout.
     private bool MayMissPeers(List<Peer> live) =>
         peers.Members.Any(member => member.Value.Reachable && !peers.All.Any(peer => peer.Member == member.Key)

@@ -30,9 +30,13 @@ internal sealed class StatusBoard(
         ? Math.Max(1, contents.Keyspace.Count)
         : context.Stage is { IsComplete: true, HasUnmergedWrites: true } ? 0 : contents.Keyspace.Count;
 
+    // Commands wait for these statuses, so a lost one is repeated with the next tick.
+    private bool IsInElection => context.Leader is { IsActive: false, Leader: var leader }
+        && leader != IncarnationId.None && peers.Find(leader) is not { Leader.IsActive: true };
+
     public void SendIfDue()
     {
-        if (context.ElapsedMs >= context.NextStatusMs)
+        if (context.ElapsedMs >= context.NextStatusMs || IsInElection)
             Send();
         SendIfLeaderChanged();
     }

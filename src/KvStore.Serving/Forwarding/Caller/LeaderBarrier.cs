@@ -12,8 +12,8 @@ namespace KvStore.Serving.Forwarding.Caller;
 /// One is in flight at a time. It has two uses:
 /// <list type="bullet">
 /// <item>The reads of this node's group wait for it, and then run here.</item>
-/// <item>It tests a leader for which a command waits. If no barrier ends in time for a leader timeout, commands
-/// <see cref="Route">fall back</see> to a replica until one does.</item>
+/// <item>It tests a leader for which a command waits. If no barrier ends in time for a leader timeout and a node
+/// has an outage, commands <see cref="Route">fall back</see> to a replica until one does.</item>
 /// </list>
 /// </summary>
 internal sealed class LeaderBarrier(
@@ -114,7 +114,7 @@ internal sealed class LeaderBarrier(
         {
             OnLeaderFound();
         }
-        else if (_wantedSinceMs is { } sinceMs && IsLate(sinceMs))
+        else if (_wantedSinceMs is { } sinceMs && IsLate(sinceMs) && _replica.Health.SeesOutage)
         {
             SkipLeader();
         }

@@ -238,7 +238,7 @@ internal sealed partial class OutgoingLink(
     private bool HasStrandedRequests(PeerHealth callee)
     {
         var isHealthy = callee is { Lags: false, Answers: true };
-        if (link.IsLocal || isHealthy)
+        if (link.IsLocal || isHealthy || !callee.HasOutage)
             return false;
         if (!IsDeposed())
             return false;

@@ -9,7 +9,7 @@ from harness.subject import Subject
 from harness.trial import add_random_options, run_trial
 from harness.verdicts import Report
 
-from . import random_faults, slowness  # noqa: F401 (they register their scenarios)
+from . import bad_links, random_faults, slowness  # noqa: F401 (they register their scenarios)
 from .scenarios import SCENARIOS
 
 

@@ -22,7 +22,7 @@ public sealed record ReachReport(
     public override byte SinceProtocol => Verdict switch
     {
         null => ProtocolVersion.LastingFaults,
-        { DiskCeilingBytes: 0, WriteBytes: 0, HotCeilingBytes: 0 } => ProtocolVersion.PeerHealth,
+        { DiskCeilingBytes: 0, WriteBytes: 0, HotCeilingBytes: 0, AsksForReport: false } => ProtocolVersion.PeerHealth,
         _ => ProtocolVersion.SafeTogether,
     };
 }
@@ -35,9 +35,10 @@ public sealed record ReachReport(
 /// <param name="DiskCeilingBytes">The data that its disk has room for; 0 if unknown, and before protocol 19.</param>
 /// <param name="WriteBytes">The longest atomic write that it has memory for; 0 in the same cases.</param>
 /// <param name="HotCeilingBytes">Its room for data that can't be cold; 0 without cold values, and before 19.</param>
+/// <param name="AsksForReport">The receiver's report is overdue, and it should send one now. From 19 on.</param>
 public readonly record struct HealthVerdict(
     bool ReceiverLags, bool SenderIsBusy, long BacklogMs, long CeilingBytes, long DiskCeilingBytes = 0,
-    long WriteBytes = 0, long HotCeilingBytes = 0);
+    long WriteBytes = 0, long HotCeilingBytes = 0, bool AsksForReport = false);
 
 /// <summary>How well a replica is connected.</summary>
 /// <param name="State">Its own health, as a majority of the voters sees it.</param>
