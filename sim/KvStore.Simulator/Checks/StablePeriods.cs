@@ -8,7 +8,8 @@ namespace KvStore.Simulator.Checks;
 /// <summary>
 /// Finds the periods in which level leader must behave as one node, whatever else fails. A period ends when another
 /// node leads, when a leader loses its process or its data, and at a fork. Without faults the whole run is one period,
-/// because a handover must lose nothing. So it is above level leader, within the fault model.
+/// because a handover must lose nothing. So it is above level leader within the fault model, and if replies wait for
+/// a copy while one node at a time is lost.
 /// </summary>
 internal sealed class StablePeriods(RunView view)
 {
@@ -64,7 +65,8 @@ internal sealed class StablePeriods(RunView view)
             _all.Add(new(view.Now, IsFirst: _clocks.Count == 0));
     }
 
-    private static bool IsOnePeriod(RunPlan plan) => plan.IsCalm || (plan.Workload.IsStrong && !plan.HasDisasters);
+    private static bool IsOnePeriod(RunPlan plan) =>
+        plan.IsCalm || plan.HasOnlySingleLosses || (plan.Workload.IsStrong && !plan.HasDisasters);
 
     private bool HaveLeadersChanged()
     {

@@ -50,6 +50,12 @@ internal sealed class PlanOptions
     private readonly Option<bool> _resets =
         new("--resets") { Description = "With --leader or --collections: only short resets, and loss on all links." };
 
+    private readonly Option<bool> _copies =
+        new("--copies") { Description = "Replies wait until a second node has logged their writes." };
+
+    private readonly Option<bool> _losses =
+        new("--losses") { Description = "With --leader or --collections: --copies, and one lost node at a time." };
+
     private readonly Option<bool> _liveness =
         new("--liveness") { Description = "Only a majority is healed, and must serve without an operator." };
 
@@ -70,7 +76,7 @@ internal sealed class PlanOptions
     private Option<bool>[] Switches =>
     [
         _liveness, _groups, _pins, _disasters, _quorum, _linearizable, _leader, _collections, _chunks, _forgets, _calm,
-        _upgrades, _bulk, _pipelines, _overload, _resizes, _mishaps, _watch, _modules, _cold, _resets,
+        _upgrades, _bulk, _pipelines, _overload, _resizes, _mishaps, _watch, _modules, _cold, _resets, _copies, _losses,
     ];
 
     /// <summary>Gives a command these options.</summary>
@@ -94,8 +100,9 @@ internal sealed class PlanOptions
                 result.AddError($"{growth.Name} needs --linearizable, and no --groups or --upgrades.");
             if (result.GetValue(_mishaps) && (result.GetValue(_calm) || result.GetValue(_resizes)))
                 result.AddError("--mishaps does not combine with --calm or --resizes.");
-            if (result.GetValue(_resets) && !result.GetValue(_leader) && !result.GetValue(_collections))
-                result.AddError("--resets needs --leader or --collections.");
+            if (Array.Find([_resets, _losses], result.GetValue) is { } ofLeader
+                && !result.GetValue(_leader) && !result.GetValue(_collections))
+                result.AddError($"{ofLeader.Name} needs --leader or --collections.");
             var hasModel = result.GetValue(_groups) || result.GetValue(_quorum) || result.GetValue(_linearizable);
             if (result.GetValue(_disasters) && (!hasModel || result.GetValue(_calm)))
                 result.AddError("--disasters needs --groups, --quorum or --linearizable, and no --calm.");
@@ -133,6 +140,8 @@ internal sealed class PlanOptions
         if (parsed.GetValue(_calm) || parsed.GetValue(_resets))
             plan = CalmPlan.Of(plan);
         plan = parsed.GetValue(_resets) ? BadLinksPlan.Of(plan) : plan;
+        plan = parsed.GetValue(_copies) ? OneCopyPlan.Of(plan) : plan;
+        plan = parsed.GetValue(_losses) ? OneCopyPlan.WithLosses(plan) : plan;
         plan = parsed.GetValue(_resizes) ? GrowthPlan.WithResizes(plan) : plan;
         plan = parsed.GetValue(_mishaps) ? GrowthPlan.WithMishap(plan) : plan;
         if (parsed.GetValue(_chunks))

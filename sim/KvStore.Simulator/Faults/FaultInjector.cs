@@ -88,7 +88,8 @@ internal sealed partial class FaultInjector(
         cluster.Network.MendAll();
         cluster.Network.Faults = Network.LinkFaults.None;
         // Correcting a skew steps the clock, which would be a second fault during the last failover.
-        var keepsSkews = plan.Workload.UsesLeader && LeaderPlan.HasFailoversAndMovesOnly(plan);
+        var keepsSkews = plan.HasOnlySingleLosses
+            || (plan.Workload.UsesLeader && LeaderPlan.HasFailoversAndMovesOnly(plan));
         foreach (var machine in cluster.Machines)
         {
             if (!keepsSkews)
@@ -197,6 +198,7 @@ internal sealed partial class FaultInjector(
         FaultKind.DelayRenewal => new RenewalDelays(plan, cluster, queue, Inject).Await(fault),
         FaultKind.FailInMove => Rebalances.Await(fault),
         FaultKind.Loss => Partitions.Lose(fault),
+        FaultKind.LoseNode => LoseNode(fault, machine),
         _ => Partitions.Divide(fault, machine, other),
     };
 

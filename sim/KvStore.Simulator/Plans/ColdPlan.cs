@@ -38,7 +38,8 @@ internal sealed record ColdPlan
         var cold = new ColdPlan { Limits = [0, 1, 1, 1, 600, 5_000] };
         var durability = plan.Durability ?? new() { Folder = "data", Fsync = FsyncPolicy.Always };
         // The other runs promise answers in time.
-        var hasFaults = !plan.IsCalm && !(plan.Workload.UsesLeader && LeaderPlan.HasFailoversAndMovesOnly(plan));
+        var hasFaults = !plan.IsCalm && !plan.HasOnlySingleLosses
+            && !(plan.Workload.UsesLeader && LeaderPlan.HasFailoversAndMovesOnly(plan));
         return plan with
         {
             Replica = plan.Replica with { LeastColdBytes = Pick(1, 4, 8, 40) },

@@ -200,6 +200,12 @@ internal enum FaultKind
 
     /// <summary>From now on, all links lose the percentage of messages that the value gives.</summary>
     Loss,
+
+    /// <summary>
+    /// If all nodes serve, the links of one fail, usually the leader's. It then dies, and returns after the duration,
+    /// with its disk or without.
+    /// </summary>
+    LoseNode,
 }
 
 /// <summary>One fault of a schedule.</summary>

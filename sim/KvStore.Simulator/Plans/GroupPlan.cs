@@ -82,14 +82,15 @@ internal static class GroupPlan
         // A group of one is down while it restarts.
         var schedule = plan.Schedule.Where(f => f.Kind != FaultKind.RollingRestart || plan.GroupSize > 1).ToList();
         var gapMs = random.Next(1_000, 6_000);
-        var failsInMoves = random.Next(2) == 0 && !plan.IsCalm;
+        var hasFaults = !plan.IsCalm && !plan.HasOnlySingleLosses;
+        var failsInMoves = random.Next(2) == 0 && hasFaults;
         for (var at = random.Next(3_000, 7_000); at < plan.Faulty.TotalMilliseconds; at += random.Next(gapMs))
         {
             if (failsInMoves && random.Next(4) == 0)
                 schedule.Add(Draw(at, FaultKind.FailInMove, random));
             schedule.Add(Draw(at, Operations[random.Next(Operations.Length)], random));
         }
-        if (!plan.IsCalm)
+        if (hasFaults)
             schedule.AddRange(ChangesOfGroups(plan));
         if (!plan.IsCalm && plan.HasDisasters)
             schedule.AddRange(Disasters(plan));

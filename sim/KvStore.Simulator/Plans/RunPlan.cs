@@ -79,6 +79,9 @@ internal sealed record RunPlan
     /// <summary>True if a calm run has resets and loss after all. Commands may then get errors.</summary>
     public bool HasBadLinks { get; init; }
 
+    /// <summary>True if replies wait for a copy, and the only faults are losses of one node at a time.</summary>
+    public bool HasOnlySingleLosses { get; init; }
+
     /// <summary>The number of groups. Machines are dealt to them in turn.</summary>
     public int Groups { get; init; } = 1;
 

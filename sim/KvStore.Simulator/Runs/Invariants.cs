@@ -142,6 +142,7 @@ internal sealed class Invariants
         new RenewalsKeepTheirValues(view),
         new OnlyCommittedIsSeen(view),
         .. view.Groups.Select(static group => new BadLinksKeepOneLeader(group)),
+        .. view.Groups.Select(static group => new CopiesSurviveALoss(group)),
         new LeaderIsLinearizable(view),
         new WatchedKeysAreUnchanged(view),
         new RequestsRunOnce(view),

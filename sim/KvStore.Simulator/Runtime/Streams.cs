@@ -86,6 +86,9 @@ internal sealed class Streams(long seed)
     /// <summary>The resets and the loss of a run with bad links.</summary>
     public Random BadLinks { get; } = Of(seed, 94);
 
+    /// <summary>The sizes and the lost nodes of a run that waits for copies.</summary>
+    public Random Losses { get; } = Of(seed, 95);
+
     /// <summary>Latencies and faults of a disk's reads of cold values.</summary>
     public static Random ValueReads(long seed, int machine) => Of(seed, 1_000 + machine);
 

@@ -46,6 +46,12 @@ public sealed partial class Replica
             case AcknowledgeRequest request:
                 _stream.OnAcknowledgeRequest(request);
                 break;
+            case CopyRequest request:
+                _stream.Confirmations.Receive(request);
+                break;
+            case CopyConfirmation confirmation:
+                CopyWait.Receive(confirmation);
+                break;
             case ReplicaStatus status:
                 HearClock(status.Name, new(status.NowMs, status.WallMs, status.Ready));
                 _life.OnStatus(status);

@@ -24,8 +24,9 @@ namespace KvStore.Core.Replication;
 /// clock reservation requires it: flush and write,
 /// call <see cref="Persistence.SyncStarting"/>, sync, and call <see cref="Persistence.SyncDone"/>.
 /// Call <see cref="Persistence.SyncClaimed"/> once that sync is itself recorded on disk.</item>
-/// <item>Release a reply once its writes are as durable as the policy promises and its round is committed. Release
-/// neither replies nor marked effects while <see cref="Persistence.HasUnreservedVersions"/>.</item>
+/// <item>Release a reply once its writes are as durable as the policy promises, its round is committed, and
+/// <see cref="CopyWait.Released"/> allows it. Release neither replies nor marked effects while
+/// <see cref="Persistence.HasUnreservedVersions"/>.</item>
 /// <item>For a snapshot, flush and write, call <see cref="Persistence.BeginSnapshot"/>, take chunks over any number of
 /// turns, and call <see cref="Persistence.EndSnapshot"/>, also after a failure.</item>
 /// <item>While <see cref="Returns.MustSetAside"/>, save a backup; then call
@@ -105,6 +106,9 @@ public sealed partial class Replica : IDisposable
 
     /// <summary>Says when writers should wait for the peers.</summary>
     public WriteWindow Window => _stream.Window;
+
+    /// <summary>Says which replies must wait until a peer has their writes.</summary>
+    public CopyWait CopyWait => _stream.CopyWait;
 
     /// <summary>Groups writes into transactions.</summary>
     public WriteScope Scope => Data.Scope;

@@ -112,7 +112,7 @@ internal static class NodeConfiguration
         [
             "kv.cluster.start-alone", "kv.cluster.wait-for-majority", "kv.cluster.wait-for-seeds",
             "kv.consistency.votes", "kv.durability", "kv.rebalance.auto", "kv.replication.merge-on-return",
-            "kv.consistency.leader-follows-clients",
+            "kv.consistency.leader-follows-clients", "kv.consistency.wait-for-copy",
             "kv.log.accept-damage", "kv.backup.users", "kv.backup.settings",
             "kv.protected-mode", "kv.gateway.protected-mode",
             "kv.web.enabled",

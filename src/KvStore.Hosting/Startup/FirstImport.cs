@@ -152,6 +152,7 @@ internal static class FirstImport
             akka.remote.dot-netty.tcp.accepted-secret = ""
             kv.web.enabled = off
             kv.cluster.wait-for-majority = off
+            kv.consistency.wait-for-copy = off
             kv.consistency.min-replicas-to-write = 0
             kv.limits.memory = 0
             """).WithFallback(plan.Config),

@@ -59,7 +59,7 @@ internal sealed class ClusterLink
         System.ActorSelection($"{Mediator.Path.ToStringWithoutAddress()}/{topic}").Tell(message, Self);
 
     /// <inheritdoc cref="INodeRuntime.TrySendDirect"/>
-    public bool TrySendDirect(Address member, LinkMessage message) =>
+    public bool TrySendDirect(Address member, PeerMessage message) =>
         _runtime.TrySendDirect(member, message, PeerCodec.EncodeDirect);
 
     /// <summary>Sends to the store of one member.</summary>

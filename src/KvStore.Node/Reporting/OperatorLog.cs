@@ -1,6 +1,7 @@
 using KvStore.Core;
 using KvStore.Core.Log.Reading;
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.Lifecycle;
 using KvStore.Core.Replication.Membership;
 using KvStore.Node.Observation;
 
@@ -268,6 +269,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
 
     private string FateOfData() => (replica.Returns.KnowsUnreplicated, replica.Persistence.IsDurable) switch
     {
+        _ when replica.Administration.RebuildCause == DiscardCause.Uncopied => "the peers have all else",
         (true, _) => "writes that only it has, if any, are kept, and then merged or set aside",
         _ when replica.Persistence.NeedsDonor => "its damaged files are kept",
         (false, true) => "its keys, if it has any, are set aside in a backup first",

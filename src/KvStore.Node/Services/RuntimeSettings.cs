@@ -43,6 +43,12 @@ internal static class RuntimeSettings
         Setting.Number(
             "protocol-limit", 0, byte.MaxValue, () => replica.Upgrades.Limit, to => replica.Upgrades.Limit = (int)to)
             .In("kv.cluster.protocol-limit").Shared(),
+        Setting.Choice(
+            "wait-for-copy",
+            ["yes", "no"],
+            () => replica.CopyWait.IsWanted ? "yes" : "no",
+            choice => replica.CopyWait.IsWanted = choice == "yes")
+            .In("kv.consistency.wait-for-copy", static choice => choice == "yes" ? "on" : "off").Shared(),
     ];
 
     /// <summary>Takes over what can change while the node runs from settings that were read again.</summary>
@@ -54,6 +60,7 @@ internal static class RuntimeSettings
         replica.Administration.ChangeMemoryLimit(settings.Replica.MemoryLimitBytes, settings.Replica.Eviction);
         notifier.Events = settings.KeyspaceEvents;
         replica.Upgrades.Limit = settings.Replica.ProtocolLimit;
+        replica.CopyWait.IsWanted = settings.Replica.WaitsForCopy;
     }
 
     /// <summary>Takes over the peers that a write needs.</summary>

@@ -99,10 +99,9 @@ internal sealed class LargeMessages(ClusterLink link, Replica replica)
     private static bool IsSignOfLife(PeerMessage message) =>
         message is ReplicaStatus or NodeHeartbeat or StillBusy or DiskReport or ReachReport or LongScript;
 
-    // A client waits for each message of a link, and the envelopes would cost more than the command.
     private bool TrySendDirect(Address address, PeerMessage message) =>
-        message is LinkMessage ofLink && replica.Upgrades.Active >= ProtocolVersion.OneRedis
-        && link.TrySendDirect(address, ofLink);
+        PeerCodec.IsDirect(message) && replica.Upgrades.Active >= ProtocolVersion.OneRedis
+        && link.TrySendDirect(address, message);
 
     private bool IsLarge(int sizeBytes) =>
         sizeBytes > WindowBytes && replica.Upgrades.Active >= ProtocolVersion.LastingFaults;

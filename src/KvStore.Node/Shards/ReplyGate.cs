@@ -14,6 +14,9 @@ internal sealed class ReplyGate
     // Replies wait until so many items of the log are written, or synced.
     private readonly Queue<(long Items, ClientBatch Batch, BatchStatus Status)> _awaitingSync = new();
     private readonly List<(long Items, ClientBatch Batch, BatchStatus Status)> _awaitingPeers = [];
+
+    // Replies wait until a peer has this node's mutations up to a number, and then for the log.
+    private readonly Queue<(long Mutation, long Items, ClientBatch Batch, BatchStatus Status)> _awaitingCopy = new();
     private readonly Queue<Effect> _awaitingWrite = new();
 
     /// <summary>Called with each error that replaces the replies of a batch.</summary>
@@ -21,6 +24,33 @@ internal sealed class ReplyGate
 
     /// <summary>The batches whose replies wait for the log.</summary>
     public int AwaitingSync => _awaitingSync.Count;
+
+    /// <summary>The batches whose replies wait for a copy on a peer.</summary>
+    public int AwaitingCopy => _awaitingCopy.Count;
+
+    /// <summary>Holds a batch until a peer has a mutation. Then it goes on as with <see cref="Return"/>.</summary>
+    public void HoldForCopy(ClientBatch batch, BatchStatus status, long mutation, long awaited) =>
+        _awaitingCopy.Enqueue((mutation, awaited, batch, status));
+
+    /// <summary>Ends the waits for a copy of the mutations up to a number.</summary>
+    /// <param name="released">That number.</param>
+    /// <param name="leastAwaited">The replies also wait for so many items of the log.</param>
+    /// <param name="answerable">As for <see cref="Return"/>.</param>
+    public void ReleaseCopied(long released, long leastAwaited, long answerable)
+    {
+        while (_awaitingCopy.TryPeek(out var first) && first.Mutation <= released)
+        {
+            _awaitingCopy.Dequeue();
+            Return(first.Batch, first.Status, isReadOnly: false, Math.Max(first.Items, leastAwaited), answerable);
+        }
+    }
+
+    /// <summary>As <see cref="Abandon(string, bool)"/>, for the batches that wait for a copy.</summary>
+    public void AbandonUncopied(string error, bool keepsReads)
+    {
+        while (_awaitingCopy.TryDequeue(out var held))
+            Abandon(held.Batch, held.Status, error, keepsReads);
+    }
 
     /// <summary>Gives a batch that was executed back to its connection, as soon as its replies may leave.</summary>
     /// <param name="batch">The batch.</param>
@@ -74,13 +104,9 @@ internal sealed class ReplyGate
     /// <param name="keepsReads">A batch that only reads gets its replies.</param>
     public void Abandon(string error, bool keepsReads)
     {
+        AbandonUncopied(error, keepsReads);
         while (_awaitingSync.TryDequeue(out var held))
-        {
-            if (keepsReads && !held.Batch.Commands.HasWrites)
-                held.Batch.OnExecuted(held.Status);
-            else
-                Fail(held.Batch, error);
-        }
+            Abandon(held.Batch, held.Status, error, keepsReads);
     }
 
     /// <summary>Fails some of the batches whose replies wait for the log.</summary>
@@ -131,5 +157,13 @@ internal sealed class ReplyGate
         batch.Commands.Abandon(error);
         Failed?.Invoke(error);
         batch.OnExecuted(BatchStatus.Close);
+    }
+
+    private void Abandon(ClientBatch batch, BatchStatus status, string error, bool keepsReads)
+    {
+        if (keepsReads && !batch.Commands.HasWrites)
+            batch.OnExecuted(status);
+        else
+            Fail(batch, error);
     }
 }

@@ -1,13 +1,17 @@
+using KvStore.Core;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.MutationStreams;
 using KvStore.Engine;
 using KvStore.Loop;
+using KvStore.Node.Clients;
 using KvStore.Node.Log;
 using KvStore.Node.Polling;
 using KvStore.Node.Replication;
 using KvStore.Node.Reporting;
 using KvStore.Serving.Forwarding;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Node.Shards;
 
@@ -23,11 +27,17 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
     private const string Unsettled = "ERR the last request may or may not have been applied: ";
     public const string Ended = "ERR this node has stopped; the last request may or may not have been applied";
 
+    private const string Uncopied =
+        "TIMEOUT no other node has confirmed a copy; the last request may or may not have been applied";
+
     private readonly Reminder _flush = new(store, Flush.Instance);
     private ITimerScheduler _timers = null!;
     private bool _isFlushQueued;
     private bool _isFlushing;
     private bool _isHedgeTimed;
+
+    // The origin whose numbers the replies wait for.
+    private IncarnationId _copiedOrigin;
 
     public Replica Replica => replica;
 
@@ -173,6 +183,15 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
         HedgeWhenDue();
     }
 
+    /// <summary>Holds a batch's replies until a peer has logged all that this node has written so far.</summary>
+    public void HoldForCopy(ClientBatch batch, BatchStatus status)
+    {
+        _copiedOrigin = replica.Incarnation;
+        Gate.HoldForCopy(batch, status, replica.CopyWait.Request(), log.Awaited);
+        if (!log.DefersFlush)
+            QueueFlush();
+    }
+
     /// <summary>Sends the store a <see cref="Flush"/> at the end of this round.</summary>
     public void QueueFlush()
     {
@@ -195,6 +214,8 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
             // Not the refusal's own error code: that tells clients that nothing was applied.
             Gate.Abandon(Unsettled + refusal, keepsReads: log.AnswersReads);
         }
+        if (Gate.AwaitingCopy > 0)
+            SettleCopies();
         if (isEndOfRound)
             log.SyncIfDue(MayWaitForDisk);
         else if (log.IsSyncDue)
@@ -203,6 +224,21 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
         Gate.Release(log.Answerable);
         if (replica.Disks.IsOverdue && !replica.Persistence.HasUnwritten && Gate.AwaitingSync > 0)
             GiveUpReplies();
+    }
+
+    private void SettleCopies()
+    {
+        var copies = replica.CopyWait;
+        if (_copiedOrigin != replica.Incarnation)
+        {
+            Gate.AbandonUncopied(Uncopied, keepsReads: false);
+            return;
+        }
+        // The log must say that replies no longer wait, before one leaves without a copy.
+        var isAlone = copies.Released == long.MaxValue;
+        Gate.ReleaseCopied(copies.Released, leastAwaited: isAlone ? log.Awaited : 0, log.Answerable);
+        if (copies.State == CopyState.Refusing)
+            Gate.AbandonUncopied(Uncopied, keepsReads: true);
     }
 
     // The clients of healthy nodes must not wait for this disk, and its own clients not for ever.

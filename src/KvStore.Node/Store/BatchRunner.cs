@@ -188,6 +188,9 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
     private bool ShowsNoData(ClientBatch batch) =>
         (IsHandedBack(batch) && batch.Commands.Next == 0) || StatusCommands.AreAll(batch.Commands);
 
+    private static bool NeedsCopy(ClientBatch batch) =>
+        !batch.IsCopiedByCaller && !StatusCommands.AreAll(batch.Commands);
+
     private void ExtendClockReservation()
     {
         shard.Replica.Persistence.ExtendClockReservation();
@@ -229,6 +232,8 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
         isReadOnly |= shard.Replica.Disks.Own.Condition != DiskCondition.Quick && ShowsNoData(batch);
         if (status == BatchStatus.Suspended)
             Park(batch);
+        else if (shard.Replica.CopyWait.MustWait && !isReadOnly && NeedsCopy(batch))
+            shard.HoldForCopy(batch, status);
         else
             _gate.Return(batch, status, isReadOnly, log.Awaited, log.Answerable);
         if (_removals.HasWork)

@@ -13,6 +13,8 @@ internal sealed class RemoteBatch(RemoteSession remote) : ClientBatch(remote.Com
 
     internal override bool IsForwarded => !remote.IsLocal;
 
+    internal override bool IsCopiedByCaller => remote.IsCopiedByCaller;
+
     public static RemoteBatch Of(RemoteSession remote) => (RemoteBatch)(remote.Owner ??= new RemoteBatch(remote));
 
     /// <inheritdoc/>

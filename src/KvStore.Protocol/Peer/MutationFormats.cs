@@ -22,6 +22,18 @@ internal static class MutationFormats
             (byte)'W',
             static (to, m) => WritePlace(to, m.Replica, m.Origin, m.Number),
             static (ref from) => new(from.Incarnation(), from.Incarnation(), from.Number())),
+        new ByteFormat<PeerMessage, CopyRequest>(
+            (byte)'w',
+            static (to, m) =>
+            {
+                to.Incarnation(m.Replica);
+                to.Int64(m.Number);
+            },
+            static (ref from) => new(from.Incarnation(), from.Number())),
+        new ByteFormat<PeerMessage, CopyConfirmation>(
+            (byte)'i',
+            static (to, m) => WritePlace(to, m.Replica, m.Origin, m.Number),
+            static (ref from) => new(from.Incarnation(), from.Incarnation(), from.Number())),
         new ByteFormat<PeerMessage, BackfillRequest>(
             (byte)'R',
             static (to, m) => WritePlace(to, m.Replica, m.Origin, m.From),

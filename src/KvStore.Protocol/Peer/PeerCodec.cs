@@ -44,11 +44,14 @@ public static class PeerCodec
         return to;
     }
 
-    /// <summary>Encodes a message of a link for a frame without an envelope: its manifest, then its bytes.</summary>
+    /// <summary>Whether a client waits for each such message, so that an envelope would cost too much.</summary>
+    public static bool IsDirect(PeerMessage message) => message is LinkMessage or CopyMessage;
+
+    /// <summary>Encodes such a message for a frame without an envelope: its manifest, then its bytes.</summary>
     /// <exception cref="ArgumentException">No peer message.</exception>
     public static byte[] EncodeDirect(object message)
     {
-        var (format, typed) = (Formats.Of(message), (LinkMessage)message);
+        var (format, typed) = (Formats.Of(message), (PeerMessage)message);
         var to = new ByteWriter((2 * sizeof(byte)) + format.SizeOf(typed));
         to.Byte(format.Key);
         to.Byte(typed.SinceProtocol);
@@ -57,11 +60,14 @@ public static class PeerCodec
     }
 
     /// <summary>Decodes the bytes of <see cref="EncodeDirect"/>, which must not be changed afterwards.</summary>
-    /// <exception cref="FormatException">The bytes are no message of a link.</exception>
-    public static LinkMessage DecodeDirect(byte[] bytes) =>
-        bytes is [var letter, ..] && Read(bytes.AsMemory(1), Manifests[letter], HybridClock.Limit) is LinkMessage link
-            ? link
-            : throw new FormatException("A direct frame has no message of a link.");
+    /// <exception cref="FormatException">The bytes are no message that may be direct.</exception>
+    public static PeerMessage DecodeDirect(byte[] bytes)
+    {
+        var message = bytes is [var letter, ..] ? Read(bytes.AsMemory(1), Manifests[letter], HybridClock.Limit) : null;
+        return message is not null && IsDirect(message)
+            ? message
+            : throw new FormatException("A direct frame has a message that needs an envelope.");
+    }
 
     /// <summary>About how many bytes a message has when it is encoded.</summary>
     public static int SizeOf(PeerMessage message) => Formats.Of(message).SizeOf(message);

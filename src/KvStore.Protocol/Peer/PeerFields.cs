@@ -23,23 +23,6 @@ internal static class PeerFields
     /// <summary>The version of an entry.</summary>
     public static VersionStamp Stamp(this ref ByteReader from) => new(from.Clock(), from.Incarnation());
 
-    /// <summary>A count of 4 bytes, and 8 for each.</summary>
-    public static void Incarnations(this ByteWriter to, IReadOnlyCollection<IncarnationId> ids)
-    {
-        to.Int32(ids.Count);
-        foreach (var id in ids)
-            to.Incarnation(id);
-    }
-
-    /// <summary>What <see cref="Incarnations(ByteWriter, IReadOnlyCollection{IncarnationId})"/> wrote.</summary>
-    public static IncarnationId[] Incarnations(this ref ByteReader from)
-    {
-        var ids = new IncarnationId[from.Count(sizeof(ulong))];
-        foreach (ref var id in ids.AsSpan())
-            id = from.Incarnation();
-        return ids;
-    }
-
     /// <summary>Ends a message with entry records: a count of 4 bytes, and the rest.</summary>
     public static void Records(this ByteWriter to, int count, ReadOnlyMemory<byte> records)
     {

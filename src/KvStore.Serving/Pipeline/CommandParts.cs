@@ -64,7 +64,7 @@ public sealed class CommandParts
         FollowerReads = new(views, table, Statistics);
         Routes = new(views, Placement, FollowerReads, Removals, Waiters, Budget, () => IsRebuildingIndexes);
         Waits = new(views, Pause, Placement.Moves, Removals, Waiters, FollowerReads);
-        ReplicaMinimum = new(views.Replica.Health);
+        ReplicaMinimum = new(views.Replica.Health, views.Replica.CopyWait);
         Authorization = new(
             views, () => Limits, Placement, Waits.Eviction, ReplicaMinimum, Statistics.Counters, Running);
         Admission = new(

@@ -131,6 +131,7 @@ public sealed class SeedTests
                 .Concat(GrowthPlan.WithResizes(WithLeader(seed)).Schedule)
                 .Concat(GrowthPlan.WithMishap(WithLeader(seed)).Schedule)
                 .Concat(CalmPlan.Of(WithLeader(seed)).Schedule)
+                .Concat(OneCopyPlan.WithLosses(WithLeader(seed)).Schedule)
                 .Concat(BadLinksPlan.Of(WithLeader(seed)).Schedule)
                 .Concat(LeaderPlan.WithCollections(PlanGenerator.Draw(seed)).Schedule)
                 .Concat(WithGroups(seed, static plan => plan).Schedule)

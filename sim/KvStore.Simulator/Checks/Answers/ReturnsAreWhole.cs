@@ -1,6 +1,7 @@
 using System.Text;
 using KvStore.Core;
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.Lifecycle;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
@@ -50,7 +51,7 @@ internal sealed class ReturnsAreWhole(RunView view) : Invariant(view)
             return;
         if (_returns.Remove(machine))
             Excuse(Interrupted);
-        if (replica.Returns.KnowsUnreplicated)
+        if (replica.Returns.KnowsUnreplicated && replica.Administration.RebuildCause != DiscardCause.Uncopied)
             _returns[machine] = Begin(machine, replica);
     }
 
@@ -191,6 +192,9 @@ internal sealed class ReturnsAreWhole(RunView view) : Invariant(view)
         DiscardedEntries.Visit(replica, (name, _, _) => shown.Add(stored[name]));
         var owed = shown.Concat(stored.Values.Where(static w => w is { Kind: RecordKind.Deleted, ExpiresAtMs: 0 }))
             .Where(w => !w.IsCommitted && !IsDeadline(w) && w.Number > theirs[w.Origin].Number).ToList();
+        // CopiesSurviveALoss checks that no client has seen these.
+        if (replica.Returns.Uncopied is { Discarded: > 0, Origin: var discarded })
+            owed.RemoveAll(w => w.Origin == discarded);
         var (values, versions) = (new DiscardedEntries(replica), owed.Select(static w => w.Version).ToHashSet());
         values.Replicated(version => !versions.Contains(version));
         var held = replica.Returns.Held.Last!;

@@ -43,7 +43,9 @@ internal sealed class FailoverIsQuick(RunView view) : Invariant(view)
     {
         if (CollectionCommands.Blocks(operation.Arguments) || (!_hasFailoversOnly && !WasCutOff(operation)))
             return;
-        var waited = View.Now - operation.Call;
+        // A node without a peer waits one leader timeout for a copy.
+        var copyMs = View.Plan.Replica.WaitsForCopy ? View.Plan.Replica.LeaderTimeoutMs : 0;
+        var waited = View.Now - operation.Call - TimeSpan.FromMilliseconds(copyMs);
         Checked();
         if (waited > Limit && waited > Limit + WaitForVoters(operation) + (RoutedLimit * CountRouted(operation)))
             FailUnless(ExcuseOf(operation), $"a command waited for {waited.TotalMilliseconds:0} ms: {operation}");

@@ -84,7 +84,7 @@ internal sealed class Bootstrap(
         context.Stage.Salvage?.IsDue = true;
         if (context.Stage.Salvage is not null)
             return;
-        if (!groups.IsMapCurrent)
+        if (!groups.IsMapCurrent || !KeepsUncopiedWrites())
             return;
         if (returns.MergeSlice(groups.Map) is { } receipts)
             registrar.Announce(receipts);
@@ -97,6 +97,22 @@ internal sealed class Bootstrap(
         peers.Guard.Check();
         status.Send();
         status.Publish();
+    }
+
+    // The values that they have replaced are gone, so dropping them takes a rebuild.
+    private bool KeepsUncopiedWrites()
+    {
+        var verdict = returns.Uncopied.JudgeRebuild();
+        if (verdict == UncopiedVerdict.Discard)
+        {
+            _target = null;
+            context.Counters.Lost += returns.Uncopied.Discarded;
+            registrar.TryRebuild(
+                DiscardCause.Uncopied,
+                new() { HasWitnesses = true, AreCommitsCovered = true },
+                "its last writes were never acknowledged");
+        }
+        return verdict == UncopiedVerdict.Keep;
     }
 
     private void LoadFrom(Peer donor)

@@ -14,4 +14,7 @@ public enum DiscardCause
 
     /// <summary>It belongs to a separately founded database.</summary>
     OtherDatabase,
+
+    /// <summary>It has writes whose replies never left, and the peers have gone on without them.</summary>
+    Uncopied,
 }

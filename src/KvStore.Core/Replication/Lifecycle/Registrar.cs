@@ -151,7 +151,7 @@ internal sealed class Registrar(
         _registersAtMs = context.ElapsedMs + (context.Settings.StatusIntervalMs / (isStarting ? 5 : 1));
         var given = context.Identity.ReplicaId;
         receiver.Abandon();
-        returns.Rebuild.Begin(isRestOnPeers: returns.Held.Find(given) is not null
+        returns.Rebuild.Begin(isRestOnPeers: cause == DiscardCause.Uncopied || returns.Held.Find(given) is not null
             || (!context.Stage.IsComplete && peers.Registry.Find(given) is { IsForgottenByVote: true }));
         returns.OnRebuild();
         // With held writes, the voters have forgotten it, and forgetting it here too would give up its vote. And a

@@ -62,6 +62,13 @@ public sealed record TimeItem(long UnixMs) : LogItem;
 /// <param name="Database">Null for all.</param>
 public sealed record FlushMarkerItem(VersionStamp First, int? Database) : LogItem;
 
+/// <summary>
+/// No client is told of a mutation of <paramref name="Origin"/> above <paramref name="After"/> before one of the
+/// <paramref name="Witnesses"/> has it. Without witnesses, it ends the earlier item's promise. Since protocol 19.
+/// </summary>
+public sealed record CopyWaitItem(IncarnationId Origin, long After, IReadOnlyCollection<IncarnationId> Witnesses)
+    : LogItem;
+
 /// <summary>Everything before is void: the replica discarded its state.</summary>
 public sealed record RebuildItem : LogItem;
 

@@ -61,6 +61,8 @@ public static class LogItemCodec
             TimeTag, static (to, item) => to.Int64(item.UnixMs), static (ref from) => new(from.Number())),
         new ByteFormat<LogItem, FlushMarkerItem>(
             34, Write, static (ref from) => new(from.Version(), from.Flag() ? from.Database() : null)),
+        new ByteFormat<LogItem, CopyWaitItem>(
+            35, Write, static (ref from) => new(from.Incarnation(), from.Number(), from.Incarnations())),
         new ByteFormat<LogItem, AcknowledgedItem>(26, Write, ReadAcknowledged),
         new ByteFormat<LogItem, ProtocolItem>(
             20, Write, static (ref from) => new(from.Byte(), from.UInt64(), from.Byte())));
@@ -134,6 +136,13 @@ public static class LogItemCodec
         to.Flag(item.Database is not null);
         if (item.Database is { } database)
             to.Database(database);
+    }
+
+    private static void Write(ByteWriter to, CopyWaitItem item)
+    {
+        to.Incarnation(item.Origin);
+        to.Int64(item.After);
+        to.Incarnations(item.Witnesses);
     }
 
     private static void Write(ByteWriter to, TailItem item)

@@ -22,6 +22,23 @@ public static class ReplicationFields
     /// <summary>Writes an incarnation id.</summary>
     public static void Incarnation(this ByteWriter to, IncarnationId id) => to.UInt64(id.Value);
 
+    /// <summary>A count of 4 bytes, and 8 for each.</summary>
+    public static void Incarnations(this ByteWriter to, IReadOnlyCollection<IncarnationId> ids)
+    {
+        to.Int32(ids.Count);
+        foreach (var id in ids)
+            to.Incarnation(id);
+    }
+
+    /// <summary>What <see cref="Incarnations(ByteWriter, IReadOnlyCollection{IncarnationId})"/> wrote.</summary>
+    public static IncarnationId[] Incarnations(this ref ByteReader from)
+    {
+        var ids = new IncarnationId[from.Count(sizeof(ulong))];
+        foreach (ref var id in ids.AsSpan())
+            id = from.Incarnation();
+        return ids;
+    }
+
     /// <summary>Writes a version.</summary>
     public static void Version(this ByteWriter to, VersionStamp version)
     {

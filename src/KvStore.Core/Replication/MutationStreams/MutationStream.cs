@@ -49,6 +49,10 @@ internal sealed partial class MutationStream(
 
     public DocumentFetches Documents => field ??= new(context, peers, contents, this);
 
+    public CopyWait CopyWait => field ??= new(context, peers, this);
+
+    public CopyConfirmations Confirmations => field ??= new(context, peers, Origins);
+
     private ForwardedWaits ForwardedWaits => field ??= new(context, peers, Origins, Window);
 
     /// <summary>The mutations that are kept for backfills.</summary>
@@ -60,7 +64,7 @@ internal sealed partial class MutationStream(
     /// </summary>
     public bool NeedsFlush =>
         Origins.Pending.Length > 0 || context.Outbox.HasUnwritten || _asks || _askedCommit > 0 || MayAcknowledge
-        || ForwardedWaits.HasAnswers;
+        || ForwardedWaits.HasAnswers || CopyWait.NeedsFlush || Confirmations.NeedsFlush;
 
     /// <summary>False while no log, peer or subscriber could read a mutation.</summary>
     public bool HasReaders =>
@@ -129,6 +133,8 @@ internal sealed partial class MutationStream(
     {
         _parts.DiscardOverdue();
         Window.Tick();
+        CopyWait.Tick();
+        Confirmations.Tick();
         if (_backlog.Added != _backlogCheck.Added)
             _backlogCheck = (_backlog.Added, context.ElapsedMs + BacklogQuietMs);
         else if (_backlog.IsLarge && context.ElapsedMs >= _backlogCheck.AtMs)
@@ -143,6 +149,8 @@ internal sealed partial class MutationStream(
     {
         context.Outbox.Flush();
         PublishPending();
+        CopyWait.Flush();
+        Confirmations.Flush();
         if (_asks)
             AskAcknowledgementsOf(context.Identity.Incarnation, _asksForClient ? 0 : Origins.Pending.Last);
         if (_askedCommit > 0)

@@ -35,7 +35,7 @@ public sealed class Persistence
     {
         (_context, _registrations, _contents, _origins) = (context, peers.Registrations, contents, stream.Origins);
         (_quorum, _groups, _returns) = (quorum, groups, returns);
-        _snapshot = new(context, _registrations, definitions, contents, _origins, returns.Held, groups.Store, quorum);
+        _snapshot = new(context, _registrations, definitions, contents, stream, returns.Held, groups.Store, quorum);
         _recovery = new(context, _registrations, definitions, contents, stream, groups.Store, quorum, returns);
         Salvage = new(context, _registrations, definitions, contents, _origins, quorum, returns.Held, _recovery);
     }

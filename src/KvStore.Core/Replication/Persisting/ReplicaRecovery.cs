@@ -111,6 +111,9 @@ internal sealed class ReplicaRecovery(
             case RenewalsItem renewals:
                 contents.RenewalHistory.Restore(renewals);
                 break;
+            case CopyWaitItem wait:
+                stream.CopyWait.Restore(wait);
+                break;
             case RebuildItem:
                 returns.Rebuild.Clear();
                 break;

@@ -14,7 +14,7 @@ internal sealed class ReplicaSnapshot(
     Registrations registrations,
     Definitions definitions,
     Contents contents,
-    Origins origins,
+    MutationStream stream,
     HeldReturns returns,
     MapStore maps,
     Quorum quorum)
@@ -47,6 +47,7 @@ internal sealed class ReplicaSnapshot(
         contents.Patches.TrackSnapshot(isRunning: true);
         contents.Patched.OnSnapshotBegun();
         _number++;
+        var origins = stream.Origins;
         var claims = new List<LogItem>
         {
             new FlushVersionItem(contents.Keyspace.FlushVersion),
@@ -69,6 +70,8 @@ internal sealed class ReplicaSnapshot(
             claims.Insert(0, new IdentityItem(context.Identity.ReplicaId, BeginsRebuild: false));
         claims.AddRange(contents.Expiry.Expired);
         claims.AddRange(quorum.Tail.Items);
+        if (stream.CopyWait.Logged is { } copyWait)
+            claims.Add(copyWait);
         var held = returns.BeginSnapshot();
         _coldReturns = returns.IsCold ? held.GetEnumerator() : null;
         claims.AddRange(returns.IsCold ? [] : held);

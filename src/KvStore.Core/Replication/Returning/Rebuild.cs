@@ -80,6 +80,7 @@ internal sealed class Rebuild(
     {
         contents.Expiry.ExpireRestored();
         context.Stage.Serve();
+        stream.CopyWait.Update();
     }
 
     /// <summary>It is another store and another origin, and claims nothing.</summary>
@@ -101,6 +102,7 @@ internal sealed class Rebuild(
     {
         stream.PublishPending();
         stream.Origins.BeginIncarnation();
+        stream.CopyWait.Update();
         peers.Registrations.HasRegistered = false;
         foreach (var peer in peers.All)
             peer.Acknowledged = 0;

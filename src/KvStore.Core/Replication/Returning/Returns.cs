@@ -43,7 +43,7 @@ public sealed class Returns
         Rebuild rebuild)
     {
         (_context, _peers, _contents, _stream, _writes) = (context, peers, contents, stream, writes);
-        (Held, Rebuild) = (new(context, new(context, tier)), rebuild);
+        (Held, Rebuild, Uncopied) = (new(context, new(context, tier)), rebuild, new(context, peers, stream));
     }
 
     /// <summary>
@@ -73,6 +73,8 @@ public sealed class Returns
     internal HeldReturns Held { get; }
 
     internal Rebuild Rebuild { get; }
+
+    internal UncopiedWrites Uncopied { get; }
 
     /// <summary>True while the replica must not found a generation, because its majority may be out of reach.</summary>
     internal bool AwaitsMajority =>
@@ -109,7 +111,11 @@ public sealed class Returns
         // A silent peer may have been on this replica's side, and may never return.
         var holders = _peers.All
             .Where(peer => peer.Complete && peer.Health.IsHeard && registry.IsCurrent(peer.Replica)).ToList();
-        return holders.Count > 0 ? TryHold(Compare(holders, registry)) : Majority(registry).TrueForAll(HasLostData);
+        if (holders.Count == 0)
+            return Majority(registry).TrueForAll(HasLostData);
+        var verdict = Uncopied.Judge();
+        var discarded = verdict == UncopiedVerdict.Discard ? Uncopied.Origin : IncarnationId.None;
+        return verdict != UncopiedVerdict.Wait && TryHold(Compare(holders, registry, discarded));
     }
 
     /// <summary>Logs the next values of a large return, once the rebuild has begun and the keyspace is still.</summary>
@@ -208,14 +214,14 @@ public sealed class Returns
         [.. registry.Current.Where(entry => entry.Complete && entry.ReplicaId != _context.Identity.ReplicaId)];
 
     // A committed entry is on a majority, and a live origin has its own writes.
-    private Cutoffs Compare(List<Peer> holders, ReplicaRegistry registry)
+    private Cutoffs Compare(List<Peer> holders, ReplicaRegistry registry, IncarnationId discarded)
     {
         _stream.PublishPending();
         var own = new OriginProgress();
         own.CoverUpTo(new(_stream.Origins.Pending.Last, _context.Clock.Last));
         return new(
             _stream.Origins.Others.Append(new(_context.Identity.Incarnation, own))
-                .Where(o => o.Key != _peers.Registrations.CommitOrigin
+                .Where(o => o.Key != _peers.Registrations.CommitOrigin && o.Key != discarded
                     && !holders.Exists(peer => peer.Replica == o.Key)),
             holders.Select(static peer => peer.Vector).Aggregate(VersionVector.Max),
             registry,

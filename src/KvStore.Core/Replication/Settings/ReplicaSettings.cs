@@ -117,6 +117,9 @@ public sealed record ReplicaSettings
     /// </summary>
     public long FollowClientsMs { get; init; } = UsualFollowClientsMs;
 
+    /// <summary><c>kv.consistency.wait-for-copy</c>: the first value of <see cref="CopyWait.IsWanted"/>.</summary>
+    public bool WaitsForCopy { get; init; }
+
     /// <summary>The share of the load that counts as nearly all.</summary>
     public int FollowClientsPercent { get; init; } = 90;
 

@@ -24,6 +24,8 @@ internal static class ReplicationSection
         info.Field("master_replid", context.Server.RunId);
         info.Field("master_repl_offset", status.LastNumber);
         WriteLeader(context.Replica, info);
+        info.Field("wait_for_copy", $"{context.Replica.CopyWait.State}".ToLowerInvariant());
+        info.Field("wait_for_copy_timeouts", context.Replica.CopyWait.Timeouts);
         WriteMutations(status.Counters, info);
         info.Field("write_window_bytes", context.Replica.Window.Credit.LimitBytes);
         info.Field("write_window_waits", context.Replica.Window.Credit.Waits);

@@ -1,0 +1,96 @@
+using KvStore.Core;
+using KvStore.Core.Replication;
+using KvStore.Simulator.Clients;
+using KvStore.Simulator.Cluster;
+using KvStore.Simulator.Ledgers;
+using KvStore.Simulator.Linearizability;
+
+namespace KvStore.Simulator.Checks.Leading;
+
+/// <summary>
+/// With <c>wait-for-copy</c>, the leader after the loss of a node has every write of it that a client was told of or
+/// has read. No other write of that node takes effect later. The histories of counters, queues and transactions are
+/// judged too, because such a run is one <see cref="StablePeriod"/>. Under any faults, a node that returns discards
+/// only writes that no client has seen.
+/// </summary>
+internal sealed class CopiesSurviveALoss(RunView view) : Invariant(view)
+{
+    // The last mutation of each origin that a reply has shown.
+    private readonly Dictionary<IncarnationId, (Written Written, ClientOperation By)> _shown = [];
+
+    // For each lost origin, the number with which its group went on; null until that has a leader again.
+    private readonly Dictionary<IncarnationId, long?> _lost = [];
+
+    public override string Name => "copies survive a loss";
+
+    public override bool Applies => View.Plan.Replica.WaitsForCopy;
+
+    public override void OnEnding(Machine machine)
+    {
+        if (View.Plan.HasOnlySingleLosses)
+            _lost.TryAdd(machine.Process!.Replica!.Incarnation, null);
+    }
+
+    public override void OnRebuildBegun(Machine machine)
+    {
+        if (machine.Process!.Replica!.Returns.Uncopied is not { Discarded: > 0, Origin: var origin })
+            return;
+        Checked();
+        View.Coverage.Hit("uncopied writes were discarded");
+        var others = View.Machines.Where(other => other != machine).Select(static m => m.Process?.LastReplica);
+        var kept = others.OfType<Replica>().Max(replica => NumberAt(replica, origin));
+        if (_shown.TryGetValue(origin, out var shown) && shown.Written.Number > kept)
+            Fail($"{machine} has discarded {shown.Written}, after {shown.By}");
+    }
+
+    public override void OnReturned(ClientOperation operation)
+    {
+        if (operation.Outcome != Outcome.Ok)
+            return;
+        // A plain write that ran again is in two mutations, of which either may be lost.
+        var values = View.Plan.Workload.RepeatsPlainWrites ? [] : Writes.Done(operation).Concat(Reads.Of(operation));
+        foreach (var (_, value) in values)
+        {
+            if (ValueText.LastNumber(value) is { } number)
+                Show(View.Values.MutationOf(number), operation);
+        }
+        foreach (var element in ElementCalls.Pushed(operation))
+            Show(View.Elements.First(ValueText.LastNumber(element)!.Value)?.Written, operation);
+    }
+
+    public override void AtCheckpoint(Machine machine)
+    {
+        if (machine.Process!.Replica is not { Ready: true } replica)
+            return;
+        foreach (var (origin, kept) in _lost.ToList())
+        {
+            var number = NumberAt(replica, origin);
+            if (number > kept)
+                Fail($"{machine} has {origin} up to {number}, but the group has gone on after {kept}");
+            if (kept is not null || !replica.Leadership.IsLeading)
+                continue;
+            _lost[origin] = number;
+            Check(origin);
+        }
+    }
+
+    private static long NumberAt(Replica replica, IncarnationId origin) =>
+        Math.Max(replica.Status.Vector()[origin].Number, replica.Status.Collected[origin].Number);
+
+    private void Show(Written? written, ClientOperation operation)
+    {
+        if (written is null || _shown.GetValueOrDefault(written.Origin).Written?.Number >= written.Number)
+            return;
+        _shown[written.Origin] = (written, operation);
+        Check(written.Origin);
+    }
+
+    private void Check(IncarnationId origin)
+    {
+        if (_lost.GetValueOrDefault(origin) is not { } kept)
+            return;
+        Checked();
+        if (_shown.TryGetValue(origin, out var shown) && shown.Written.Number > kept)
+            Fail($"{shown.Written} was lost with its node, after {shown.By}");
+    }
+}

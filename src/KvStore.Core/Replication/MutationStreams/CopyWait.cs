@@ -1,0 +1,172 @@
+namespace KvStore.Core.Replication.MutationStreams;
+
+/// <summary>
+/// Semi-synchronous replication, as in MySQL: the owner holds each reply until a peer has logged this replica's
+/// mutations so far. Those of other origins are on two nodes already. docs/internals/one-copy.md has the rules.
+/// </summary>
+/// <remarks>
+/// Invariant: the last <see cref="CopyWaitItem"/> of the log is true. So the item that ends a wait is in the outbox
+/// before <see cref="Released"/> lets a reply go without a copy.
+/// </remarks>
+public sealed class CopyWait
+{
+    private readonly ReplicaContext _context;
+    private readonly Peers _peers;
+    private readonly MutationStream _stream;
+    private IncarnationId _origin;
+    private long _confirmed;
+    private long _requested;
+    private bool _isRequestDue;
+    private bool _isOverdue;
+
+    // The oldest request that no peer has confirmed, and its running time.
+    private (long Number, long SentMs)? _open;
+
+    internal CopyWait(ReplicaContext context, Peers peers, MutationStream stream)
+    {
+        (_context, _peers, _stream, _origin) = (context, peers, stream, context.Identity.Incarnation);
+        IsWanted = context.Settings.WaitsForCopy;
+    }
+
+    /// <summary>The setting <c>kv.consistency.wait-for-copy</c>.</summary>
+    public bool IsWanted
+    {
+        get;
+        set
+        {
+            field = value;
+            Update();
+        }
+    }
+
+    /// <summary>Whether writes are refused where they would otherwise be acknowledged without a copy.</summary>
+    public bool RefusesAlone
+    {
+        get;
+        set
+        {
+            field = value;
+            Update();
+        }
+    }
+
+    /// <summary>Whether replies wait now, and why not.</summary>
+    public CopyState State { get; private set; }
+
+    /// <summary>Replies may leave if they show this replica's mutations only up to this number.</summary>
+    public long Released => State is CopyState.On or CopyState.Refusing ? _confirmed : long.MaxValue;
+
+    /// <summary>True if a reply that is made now must wait.</summary>
+    public bool MustWait => State == CopyState.On && Last > _confirmed;
+
+    /// <summary>How often no peer has confirmed in time.</summary>
+    public long Timeouts { get; private set; }
+
+    /// <summary>The last item of this log, which may be from an earlier process; null if it promises nothing.</summary>
+    internal CopyWaitItem? Logged { get; private set; }
+
+    internal bool NeedsFlush => _isRequestDue;
+
+    private long Last => _stream.Origins.Pending.Last;
+
+    private long NowMs => _context.RunningMs + _context.SinceTickMs;
+
+    /// <summary>Asks the peers for a copy with the next flush, and returns the number that a reply waits for.</summary>
+    public long Request()
+    {
+        _isRequestDue |= Last > _requested;
+        return Last;
+    }
+
+    internal void Restore(CopyWaitItem item) => Logged = item.Witnesses.Count > 0 ? item : null;
+
+    /// <summary>Sends the request that is due. The pending mutations must have been published.</summary>
+    internal void Flush()
+    {
+        if (!_isRequestDue)
+            return;
+        (_isRequestDue, _requested) = (false, Last);
+        _open ??= (Last, NowMs);
+        foreach (var peer in _peers.All)
+        {
+            if (_peers.IsLive(peer))
+                _context.Outbox.SendAfterWrite(peer.Replica, new CopyRequest(_origin, Last));
+        }
+    }
+
+    internal void Receive(CopyConfirmation message)
+    {
+        if (message.Origin != _origin || _peers.Find(message.Replica) is not { } peer || !IsWitness(peer))
+            return;
+        _confirmed = Math.Max(_confirmed, Math.Min(message.Number, Last));
+        if (_open is not { } open || open.Number > _confirmed)
+            return;
+        _open = _requested > _confirmed ? (_requested, NowMs) : null;
+        if (!_isOverdue)
+            return;
+        _isOverdue = false;
+        Update();
+    }
+
+    internal void Tick()
+    {
+        if (State > CopyState.Pending && NowMs - _open?.SentMs >= TimeoutMs())
+        {
+            Timeouts += _isOverdue ? 0 : 1;
+            (_isOverdue, _open) = (true, null);
+        }
+        Update();
+        // The request or its answer may be lost. And without a wait, only this shows that a peer keeps up again.
+        _isRequestDue |= State > CopyState.Pending && (_open is not null || _isOverdue);
+    }
+
+    /// <summary>Follows the setting, the protocol, the peers and this replica's identity.</summary>
+    internal void Update()
+    {
+        if (_origin != _context.Identity.Incarnation)
+            (_origin, _confirmed, _requested, _open) = (_context.Identity.Incarnation, 0, 0, null);
+        _isOverdue |= _context.Stage.IsServing && !_stream.HasPeers;
+        State = FindState();
+        if (State <= CopyState.Pending)
+            (_isOverdue, _isRequestDue, _requested, _open) = (false, false, 0, null);
+        if (State is CopyState.On or CopyState.Refusing)
+            LogWitnesses();
+        else if (Logged?.Origin == _origin)
+            Log([]);
+    }
+
+    private CopyState FindState()
+    {
+        if (!IsWanted)
+            return CopyState.Off;
+        if (_context.ActiveProtocol < ProtocolVersion.SafeTogether)
+            return CopyState.Pending;
+        if (!_isOverdue)
+            return CopyState.On;
+        return RefusesAlone ? CopyState.Refusing : CopyState.Alone;
+    }
+
+    // A long command delays the peers that apply it.
+    private long TimeoutMs() =>
+        _context.Times.TimeoutMs + (_peers.All.Any(IsWitness) ? _peers.Health.PatienceMs : 0);
+
+    private bool IsWitness(Peer peer) => _peers.IsLive(peer) && _peers.Registry.IsCurrent(peer.Replica);
+
+    // Peers that fall silent stay witnesses until another is heard, since this replica may be the one that is cut off.
+    private void LogWitnesses()
+    {
+        if (!_context.Stage.IsServing)
+            return;
+        IncarnationId[] witnesses = [.. _peers.All.Where(IsWitness).Select(static peer => peer.Replica).Order()];
+        var isLogged = Logged?.Origin == _origin && Logged.Witnesses.SequenceEqual(witnesses);
+        if (witnesses.Length > 0 && !isLogged)
+            Log(witnesses);
+    }
+
+    private void Log(IncarnationId[] witnesses)
+    {
+        var item = new CopyWaitItem(_origin, After: Last, witnesses);
+        _context.Outbox.PersistNow(item);
+        Restore(item);
+    }
+}

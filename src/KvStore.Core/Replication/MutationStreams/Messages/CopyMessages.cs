@@ -1,0 +1,21 @@
+namespace KvStore.Core.Replication.Messages;
+
+/// <summary>A message of <see cref="CopyWait"/>. A client waits for it, so it travels as those of links do.</summary>
+/// <param name="Replica">The sender.</param>
+public abstract record CopyMessage(IncarnationId Replica) : PeerMessage
+{
+    /// <inheritdoc/>
+    public override byte SinceProtocol => ProtocolVersion.SafeTogether;
+}
+
+/// <summary>
+/// "Tell me when you have logged my mutations up to <paramref name="Number"/>." It follows those mutations, and is
+/// repeated with each tick until a peer answers.
+/// </summary>
+public sealed record CopyRequest(IncarnationId Replica, long Number) : CopyMessage(Replica);
+
+/// <summary>
+/// "I have logged the mutations of <paramref name="Origin"/> up to <paramref name="Number"/>." If it is lost, the
+/// request is repeated.
+/// </summary>
+public sealed record CopyConfirmation(IncarnationId Replica, IncarnationId Origin, long Number) : CopyMessage(Replica);
