@@ -15,18 +15,23 @@ namespace KvStore.Bench.Loads;
 /// <param name="ReplyLines">How many lines answer it.</param>
 internal sealed record LineLoad(string Kind, Func<int, string> Compose, int ReplyLines = 1) : ILoad
 {
-    private const int Clients = 50;
     private const int Keys = 100_000;
     private static readonly string Value = new('0', 64);
 
     public int Requests { get; init; } = 400_000;
 
+    public int Clients { get; init; } = 50;
+
     /// <summary>Requests under way on each connection.</summary>
     public int Pipeline { get; init; } = 16;
 
-    public string Name => $"{Kind} P={Pipeline}, one thread";
+    public string Name => $"{Kind} P={Pipeline}, {(Clients == 1 ? "one client" : "one thread")}";
 
     public static LineLoad RedisSet { get; } = new("SET", static n => Resp("SET", Key(n), Value));
+
+    /// <summary>A write that is acknowledged once a replica has it. Both commands are sent together.</summary>
+    public static LineLoad RedisSetAndWait { get; } =
+        new("SET", static n => Resp("SET", Key(n), Value) + Resp("WAIT", "1", "0"), ReplyLines: 2);
 
     public static LineLoad MemcachedSet { get; } = new("SET", static n => $"set {Key(n)} 0 0 64\r\n{Value}\r\n");
 

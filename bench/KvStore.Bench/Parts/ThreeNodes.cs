@@ -11,6 +11,7 @@ internal static class ThreeNodes
     private const string Commits = "commits";
     private const string Delay = "delay";
     private const string Hop = "hop";
+    private const string Copies = "copies";
 
     // The JIT optimises a method after twice 4,096 calls. Code that runs once a batch gets them from one client.
     private const int WarmUpBatches = 9000;
@@ -39,6 +40,7 @@ internal static class ThreeNodes
         new(Commits, "Three nodes at level linearizable beside one Redis that syncs each write", CompareCommitsAsync),
         new(Delay, "Three nodes with a round trip of about 1 ms between them", CompareDelayedAsync),
         new(Hop, "Plain reads and writes through the leader, as by default, and on their own node", CompareHopAsync),
+        new(Copies, "Replies that wait for a copy, beside the default, linearizable and WAIT 1", CompareCopiesAsync),
     ];
 
     private static Contender[] Committing =>
@@ -91,6 +93,34 @@ internal static class ThreeNodes
                 // A queue with one address ends up at the leader, which follows its clients.
                 .. Jobs().Take(1).Select(static jobs => jobs with { ToLeader = true }),
             ]);
+    }
+
+    private static async Task<List<Figure>> CompareCopiesAsync(Bench bench)
+    {
+        const string redis = "Redis and 2 replicas, WAIT 1";
+        var copying = Contender.KvStore("KvStore × 3, one copy", 3, "kv.consistency.wait-for-copy=on") with
+        {
+            OnBuild = null,
+        };
+        var figures = await CompareAsync(
+            bench,
+            Copies,
+            [Contender.KvStore(Workload.ThreeLogs, 3), copying, Committing[^1]],
+            [AtLeader(Set), AtLeader(Set16), AtLeader(OneClient), AtFollower(Set), AtFollower(OneClient)]);
+
+        (string Row, Func<string, ILoad> LoadOf) At(int clients, int pipeline)
+        {
+            RoleLoad Shaped(LineLoad load) => AtLeader(load with { Clients = clients, Pipeline = pipeline });
+            var (ours, theirs) = (Shaped(LineLoad.RedisSet), Shaped(LineLoad.RedisSetAndWait));
+            return ($"{ours.Name}, beside WAIT", server => (server == redis ? theirs : ours).WithRequests(10_000));
+        }
+        figures.AddRange(await (bench with { Pacing = bench.Pacing ?? Pacing.Brief }).CompareAsync(
+            Copies,
+            [Contender.Redis(Peer.Redis, redis, 2, Throughput.EverySecond), copying],
+            At(clients: 50, pipeline: 1),
+            At(clients: 50, pipeline: 16),
+            At(clients: 1, pipeline: 1)));
+        return figures;
     }
 
     private static Task<List<Figure>> CompareCommitsAsync(Bench bench) => CompareAsync(

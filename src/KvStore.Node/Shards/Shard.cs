@@ -253,13 +253,24 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
     // One timer serves many rounds, since starting it wakes another thread.
     private void HedgeWhenDue()
     {
-        if (_isHedgeTimed || replica.Quorum.Thrift.HedgeAtMs - replica.ElapsedMs is not { } leftMs)
-            return;
-        _isHedgeTimed = leftMs > 0;
         if (_isHedgeTimed)
-            _timers.StartSingleTimer(HedgeDue.Instance, HedgeDue.Instance, TimeSpan.FromMilliseconds(leftMs));
-        else
+            return;
+        if (IsHedgeDue(replica.Quorum.Thrift.HedgeAtMs))
             replica.Quorum.Hedge();
+        if (IsHedgeDue(replica.CopyWait.HedgeAtMs))
+            replica.CopyWait.Hedge();
+    }
+
+    // Starts the timer for one that is still to come.
+    private bool IsHedgeDue(long? atMs)
+    {
+        if (atMs - replica.ElapsedMs is not { } leftMs)
+            return false;
+        if (leftMs <= 0)
+            return true;
+        _isHedgeTimed = true;
+        _timers.StartSingleTimer(HedgeDue.Instance, HedgeDue.Instance, TimeSpan.FromMilliseconds(leftMs));
+        return false;
     }
 
     private void Send(in Effect effect)

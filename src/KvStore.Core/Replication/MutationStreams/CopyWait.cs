@@ -19,8 +19,11 @@ public sealed class CopyWait
     private bool _isRequestDue;
     private bool _isOverdue;
 
-    // The oldest request that no peer has confirmed, and its running time.
-    private (long Number, long SentMs)? _open;
+    // The oldest request that no peer has confirmed, with its running time and its elapsed time.
+    private (long Number, long SentMs, long AtMs)? _open;
+
+    // The peer that was quickest when all were last asked. While it stays quick, the others are spared the work.
+    private IncarnationId _quickest;
 
     internal CopyWait(ReplicaContext context, Peers peers, MutationStream stream)
     {
@@ -59,6 +62,9 @@ public sealed class CopyWait
     /// <summary>True if a reply that is made now must wait.</summary>
     public bool MustWait => State == CopyState.On && Last > _confirmed;
 
+    /// <summary>When the owner should call <see cref="Hedge"/>, in elapsed time; null if no peer is left out.</summary>
+    public long? HedgeAtMs => _quickest == IncarnationId.None ? null : _open?.AtMs + Thrift.HedgeMs;
+
     /// <summary>How often no peer has confirmed in time.</summary>
     public long Timeouts { get; private set; }
 
@@ -78,6 +84,13 @@ public sealed class CopyWait
         return Last;
     }
 
+    /// <summary>Asks all peers, from the next flush on and until one of them confirms quickly.</summary>
+    public void Hedge()
+    {
+        _quickest = IncarnationId.None;
+        _isRequestDue |= _open is not null;
+    }
+
     internal void Restore(CopyWaitItem item) => Logged = item.Witnesses.Count > 0 ? item : null;
 
     /// <summary>Sends the request that is due. The pending mutations must have been published.</summary>
@@ -86,10 +99,11 @@ public sealed class CopyWait
         if (!_isRequestDue)
             return;
         (_isRequestDue, _requested) = (false, Last);
-        _open ??= (Last, NowMs);
+        _open ??= (Last, NowMs, _context.ElapsedMs);
         foreach (var peer in _peers.All)
         {
-            if (_peers.IsLive(peer))
+            var isLeftOut = _quickest != IncarnationId.None && peer.Replica != _quickest;
+            if (!isLeftOut && _peers.IsLive(peer))
                 _context.Outbox.SendAfterWrite(peer.Replica, new CopyRequest(_origin, Last));
         }
     }
@@ -101,7 +115,8 @@ public sealed class CopyWait
         _confirmed = Math.Max(_confirmed, Math.Min(message.Number, Last));
         if (_open is not { } open || open.Number > _confirmed)
             return;
-        _open = _requested > _confirmed ? (_requested, NowMs) : null;
+        _quickest = _context.ElapsedMs - open.AtMs < Thrift.HedgeMs ? peer.Replica : IncarnationId.None;
+        _open = _requested > _confirmed ? (_requested, NowMs, _context.ElapsedMs) : null;
         if (!_isOverdue)
             return;
         _isOverdue = false;
@@ -116,8 +131,10 @@ public sealed class CopyWait
             (_isOverdue, _open) = (true, null);
         }
         Update();
-        // The request or its answer may be lost. And without a wait, only this shows that a peer keeps up again.
-        _isRequestDue |= State > CopyState.Pending && (_open is not null || _isOverdue);
+        // A request or its answer may be lost, and another peer may have become the quickest.
+        Hedge();
+        // No reply asks now, and only a request can show that a peer keeps up again.
+        _isRequestDue |= _isOverdue;
     }
 
     /// <summary>Follows the setting, the protocol, the peers and this replica's identity.</summary>
