@@ -227,7 +227,9 @@ step_helm() {
 step failover 40m "counters, locks and job queues at level linearizable while the leader fails; needs network namespaces"
 step_failover() {
   install_packages python3-celery python3-redis ruby-sidekiq && install_queue_modules \
-    && CLIENT_MODULES="$work/queues" tests/chaos/failover --seed "$KV_SEED" --rounds 5 --libraries bullmq,celery,sidekiq
+    && export CLIENT_MODULES="$work/queues" \
+    && tests/chaos/failover rounds --seed "$KV_SEED" --rounds 5 --libraries bullmq,celery,sidekiq \
+    && install_packages python3-rq && tests/chaos/failover lost-machine --libraries rq,bullmq
 }
 
 step memory 20m "a full container answers OOM; needs network namespaces"

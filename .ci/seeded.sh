@@ -4,6 +4,8 @@
 safety_modes=(
   "" --quorum --linearizable --leader "--leader --calm"
   "--resets "{--leader,--collections,"--groups --leader"}
+  "--losses "{--leader,--collections,"--groups --leader","--groups --collections","--leader --forgets"}
+  "--copies "{--leader,--collections,"--leader --forgets",--linearizable}
   --collections{," --calm"," --linearizable"," --linearizable --calm"}
   --groups{," --calm"," --quorum"," --linearizable"," --leader"," --leader --calm"}
   "--groups --collections"{," --calm"," --linearizable"}

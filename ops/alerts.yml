@@ -30,6 +30,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} runs no writes, because min-replicas-to-write lacks {{ $value }} peers."
+      - alert: KvStoreReplyingAlone
+        expr: kvstore_replying_alone == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} acknowledges writes without a copy on a second node."
       - alert: KvStoreMemberUnreachable
         expr: kvstore_members{state="unreachable"} > 0
         for: 2m

@@ -86,6 +86,7 @@ internal static class EmbeddedPlan
             (nameof(options.Voters), "kv.consistency.voters", options.Voters),
             (nameof(options.WaitForMajority), "kv.cluster.wait-for-majority", options.WaitForMajority),
             (nameof(options.Consistency), "kv.consistency.level", options.Consistency?.ToString().ToLowerInvariant()),
+            (nameof(options.WaitForCopy), "kv.consistency.wait-for-copy", options.WaitForCopy),
             (nameof(options.GatewayHost), "kv.gateway.host", options.GatewayHost),
             (nameof(options.GatewayPort), "kv.gateway.port", options.GatewayEnabled ? options.GatewayPort : 0),
             (nameof(options.Password), "kv.clients.password", options.Password),

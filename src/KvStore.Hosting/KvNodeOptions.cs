@@ -49,6 +49,9 @@ public sealed class KvNodeOptions
     /// <summary>The node's level of all commands. Here, <c>One</c> means the same as <c>Default</c>.</summary>
     public KvConsistency? Consistency { get; set; }
 
+    /// <summary>True makes each reply wait until a second node has logged what it shows.</summary>
+    public bool? WaitForCopy { get; set; }
+
     /// <summary>False to open no port for Redis clients and <c>kv</c>. The node's own client still works.</summary>
     public bool GatewayEnabled { get; set; } = true;
 

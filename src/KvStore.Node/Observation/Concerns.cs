@@ -1,6 +1,7 @@
 using KvStore.Commands.Views.Health;
 using KvStore.Commands.Views.Shards;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.MutationStreams;
 
 namespace KvStore.Node.Observation;
 
@@ -29,8 +30,9 @@ public static class Concerns
         ArgumentNullException.ThrowIfNull(status);
         return
         [
-            .. OfData(status), .. status.Shards is { } shards ? OfGroups(shards) : [], .. OfNodes(status),
-            .. OfLagging(status), .. ColdConcerns.All(status), .. UpkeepConcerns.All(status), .. OfLimits(status),
+            .. OfCopies(status), .. OfData(status), .. status.Shards is { } shards ? OfGroups(shards) : [],
+            .. OfNodes(status), .. OfLagging(status), .. ColdConcerns.All(status), .. UpkeepConcerns.All(status),
+            .. OfLimits(status),
         ];
     }
 
@@ -54,13 +56,23 @@ public static class Concerns
             yield return new("ready", $"writes are refused: {refusal}", "resolve that; until then, use other nodes");
     }
 
-    private static IEnumerable<Concern> OfData(NodeStatus status)
+    private static IEnumerable<Concern> OfCopies(NodeStatus status)
     {
         // It stays ready: it serves reads, and the first node of a cluster must not keep the others from starting.
         if (status is { MissingReplicas: > 0, IsLoading: false })
             yield return new("data",
                 $"the node runs no writes, because min-replicas-to-write needs {status.MissingReplicas} more in contact",
                 "start the other nodes, check the network, or lower that with CONFIG SET");
+        if (status is { IsReplyingAlone: true, Copies: CopyState.Pending })
+            yield return new("data", "the node replies without a copy, because wait-for-copy needs protocol 19",
+                "upgrade all nodes, and lift protocol-limit");
+        else if (status.IsReplyingAlone)
+            yield return new("data", "the node replies without a copy, because no peer confirms its writes in time",
+                "start the other nodes, or check the network and their disks");
+    }
+
+    private static IEnumerable<Concern> OfData(NodeStatus status)
+    {
         var replication = status.Replication;
         if (replication.Diverged > 0)
             yield return new("data",

@@ -4,6 +4,7 @@ using KvStore.Commands.Views.Statistics;
 using KvStore.Core.Replication.Lifecycle;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.MutationStreams;
 
 namespace KvStore.Node.Observation;
 
@@ -48,6 +49,12 @@ public sealed record NodeStatus
 
     /// <summary>How many more peers <c>min-replicas-to-write</c> needs before this node runs a write.</summary>
     public int MissingReplicas { get; init; }
+
+    /// <summary>Whether replies wait for a copy on a second node.</summary>
+    public CopyState Copies { get; init; }
+
+    /// <summary>True if <c>wait-for-copy</c> is on, and the node replies without a copy all the same.</summary>
+    public bool IsReplyingAlone => !IsLoading && Copies is CopyState.Alone or CopyState.Pending;
 
     /// <summary>The commands.</summary>
     public required ExecutorFigures Commands { get; init; }

@@ -42,6 +42,7 @@ internal sealed class StatusReporter(
             Membership = views.Cluster.Self.Status,
             IsLoading = views.Server.Loading,
             WriteRefusal = views.Server.WriteRefusal ?? replica.Data.Writes.Disk.Own.Refusal,
+            Copies = replica.CopyWait.State,
             MissingReplicas = commands.ReplicaMinimum.Missing,
             Commands = commands.Statistics.Figures(),
             Search = commands.SearchFigures,

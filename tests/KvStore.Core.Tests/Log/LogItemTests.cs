@@ -34,6 +34,7 @@ public sealed class LogItemTests
         new TailItem(new Proposal(new VersionStamp(8, new(9)), ((MutationsItem)TestLog.Mutation(7)).Message)),
         new FinalExpiryItem(new(1_234, 99)),
         new ClockStepItem(1_234, 99),
+        new CopyWaitItem(new(5), 1_234, [new(6), new(7)]),
         new HeldWritesItem(2, new byte[] { 1, 2, 3 }),
         new ReturnItem(new(5), 3, Vector, VersionVector.Empty, ReturnPhase.Saving, MergeObstacle.Flush),
         new AcknowledgedItem(new(5), Vector, NeedsValues: true, Tail: null),

@@ -118,6 +118,8 @@ public sealed class PeerCodecTests
     private static readonly PeerMessage[] Newer =
     [
         new AcknowledgeRequest(new(7), new(8), 9),
+        new CopyRequest(new(7), 9),
+        new CopyConfirmation(new(7), new(8), 9),
         new MutationsPart(3, 9, new Mutations(new(7), 4, 1, new byte[] { 3, 1, 0, 0, 0, 0, 0, 0, 0 })),
         new StillBusy(new(1)),
         new RelayedStatus(new(1), new ReplicaStatus(new(2), "m", "n2", true, 3, VersionVector.Empty)),

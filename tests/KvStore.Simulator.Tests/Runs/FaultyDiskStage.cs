@@ -70,13 +70,7 @@ internal sealed class FaultyDiskStage : IDisposable
     public string Ask(Machine machine, params string[] commands)
     {
         var (replies, began) = (new List<string>(), _queue.Now);
-        var connection = new Connection(_queue, machine.Process!, ++_connections, 0, static () => TimeSpan.Zero)
-        {
-            Replied = reply => replies.Add(reply.ToString()),
-        };
-        connection.Send(Encoding.ASCII.GetBytes(string.Concat(commands.Select(static command => command.Split(' '))
-            .SelectMany(static words => words.Select(static word => $"${word.Length}\r\n{word}\r\n")
-                .Prepend($"*{words.Length}\r\n")))));
+        var connection = Connect(machine, commands, replies);
         while (replies.Count < commands.Length && !connection.IsBroken)
         {
             _queue.RunNext(began + TimeSpan.FromMinutes(10)).ShouldBeTrue($"{commands[^1]} is not answered");
@@ -85,6 +79,14 @@ internal sealed class FaultyDiskStage : IDisposable
         connection.HangUp();
         LongestWait = Math.Max(LongestWait, (_queue.Now - began).TotalSeconds);
         return replies[^1];
+    }
+
+    /// <summary>The same without waiting. The list gets the replies as they arrive.</summary>
+    public List<string> Send(Machine machine, params string[] commands)
+    {
+        var replies = new List<string>();
+        Connect(machine, commands, replies);
+        return replies;
     }
 
     /// <summary>Increments a counter five times a second, and returns the replies.</summary>
@@ -107,5 +109,17 @@ internal sealed class FaultyDiskStage : IDisposable
     {
         Cluster.Dispose();
         SynchronizationContext.SetSynchronizationContext(_before);
+    }
+
+    private Connection Connect(Machine machine, string[] commands, List<string> replies)
+    {
+        var connection = new Connection(_queue, machine.Process!, ++_connections, 0, static () => TimeSpan.Zero)
+        {
+            Replied = reply => replies.Add(reply.ToString()),
+        };
+        connection.Send(Encoding.ASCII.GetBytes(string.Concat(commands.Select(static command => command.Split(' '))
+            .SelectMany(static words => words.Select(static word => $"${word.Length}\r\n{word}\r\n")
+                .Prepend($"*{words.Length}\r\n")))));
+        return connection;
     }
 }

@@ -124,6 +124,13 @@ public sealed class SeedTests
         " --leader --resets");
 
     [Fact]
+    [Trait("Category", "Gate")]
+    public void With_one_copy_the_loss_of_a_node_loses_no_acknowledged_write() => Pass(
+        new SweepSettings(8, Count: 1, Limit: null, Jobs: 1, StopsAtFirst: false),
+        static seed => OneCopyPlan.WithLosses(WithLeader(seed)),
+        " --leader --losses");
+
+    [Fact]
     public void Every_kind_of_fault_is_drawn()
     {
         var drawn = Enumerable.Range(1, 200)

@@ -31,6 +31,10 @@
   value: "{{ ternary 20000 0 .Values.sentinel }}"
 - name: KV__CONSISTENCY__LEVEL
   value: {{ .Values.level }}
+{{- if .Values.waitForCopy }}
+- name: KV__CONSISTENCY__WAIT_FOR_COPY
+  value: "on"
+{{- end }}
 - name: KV__REBALANCE__AUTO
   value: "on"
 - name: KV__LIMITS__MEMORY

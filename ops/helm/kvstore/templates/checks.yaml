@@ -16,7 +16,8 @@
 
 {{- range list "kv.node.name" "kv.group" "kv.replication-factor" "kv.consistency.voters" "kv.consistency.level"
   "kv.discovery.name" "kv.discovery.founders" "kv.limits.memory" "kv.data-folder" "kv.durability" "kv.gateway.port"
-  "kv.web.port" "kv.web.enabled" "kv.clients.password" "kv.cluster.secret" "kv.limits.values-in-memory" }}
+  "kv.web.port" "kv.web.enabled" "kv.clients.password" "kv.cluster.secret" "kv.limits.values-in-memory"
+  "kv.consistency.wait-for-copy" }}
   {{- if hasKey $.Values.settings . }}
     {{- fail (printf "the chart controls %s; remove it from settings, and see values.yaml" .) }}
   {{- end }}

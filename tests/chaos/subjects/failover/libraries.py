@@ -1,4 +1,4 @@
-"""A job library of tests/clients/queues: a producer on n2, and workers on n2 and n3."""
+"""A job library of tests/clients/queues: a producer, by default on n2, and workers on n2 and n3."""
 
 import os
 import signal
@@ -17,21 +17,22 @@ PROGRAMS = {
 ENDLESS = 10**9
 # Slow enough for the workers of every library, so that they often wait for a job.
 JOB_INTERVAL_MS = 50
+WORKER_HOSTS = (2, 3)
 
 
 class Library:
-    def __init__(self, name, network, work):
+    def __init__(self, name, network, work, producer_host=2):
         self.name, self.network, self.folder = name, network, work / name
         self.folder.mkdir()
         for file in ("acknowledged", "failed", "ran"):
             (self.folder / file).touch()
-        self.workers = [self.start(node, "work", str(node)) for node in (2, 3)]
-        self.producer = self.start(2, "produce", "job", str(ENDLESS))
+        self.workers = [self.start(node, "work", str(node)) for node in WORKER_HOSTS]
+        self.producer = self.start(producer_host, "produce", "job", str(ENDLESS))
 
     def start(self, node, role, *arguments):
         command = [*self.network.launcher(node), *PROGRAMS[self.name], role, "6100", *arguments]
         environment = os.environ | {"SCENARIO": "healthy", "JOB_INTERVAL_MS": str(JOB_INTERVAL_MS)}
-        with (self.folder / f"{role}{node}.log").open("w") as log:
+        with (self.folder / f"{role}{node}.log").open("a") as log:
             streams = {"stdin": subprocess.DEVNULL, "stdout": log, "stderr": log}
             return subprocess.Popen(command, cwd=self.folder, env=environment, start_new_session=True, **streams)
 
@@ -41,12 +42,23 @@ class Library:
     def lost(self):
         return set(self.jobs("acknowledged")) - set(self.jobs("ran"))
 
+    def restart_workers(self):
+        """Acts as their supervisor. RQ's worker ends at an error such as TIMEOUT."""
+        for index, host in enumerate(WORKER_HOSTS):
+            if self.workers[index].poll() is not None:
+                self.workers[index] = self.start(host, "work", str(host))
+
+    def repeated(self):
+        return len(self.jobs("ran")) - len(set(self.jobs("ran")))
+
+    def describe(self):
+        acknowledged = len(self.jobs("acknowledged"))
+        return f"{self.name}: {acknowledged} jobs acknowledged, {len(self.lost())} lost, {self.repeated()} ran twice"
+
     def check(self):
-        ran, lost, failed = self.jobs("ran"), len(self.lost()), len(self.jobs("failed"))
-        repeated, ended = len(ran) - len(set(ran)), sum(worker.poll() is not None for worker in self.workers)
-        text = f"{self.name}: {len(self.jobs('acknowledged'))} jobs acknowledged, {lost} lost, {repeated} ran twice"
-        holds = bool(ran) and lost == repeated == failed == ended == 0
-        return holds, f"{text}, {failed} errors at the producer, {ended} workers ended"
+        failed, ended = len(self.jobs("failed")), sum(worker.poll() is not None for worker in self.workers)
+        holds = bool(self.jobs("ran")) and len(self.lost()) == self.repeated() == failed == ended == 0
+        return holds, f"{self.describe()}, {failed} errors at the producer, {ended} workers ended"
 
     def close(self):
         for process in (self.producer, *self.workers):

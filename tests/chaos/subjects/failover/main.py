@@ -30,6 +30,7 @@ from harness.workloads import (
 )
 
 from .libraries import PROGRAMS, Library
+from .lost_machine import lose_machines
 
 HOSTS = (1, 2, 3)
 FAULTS = ("kill", "pause", "isolate", "one-way")
@@ -158,19 +159,30 @@ def rounds(run, arguments):
     yield from run.check()
 
 
+@SCENARIOS.add()
+def lost_machine(arguments, work):
+    """In each of --rounds, the leader is muted and killed under job queues. Every other time it loses its disk."""
+    return lose_machines(arguments, work)
+
+
 def add_options(parser):
     add_seed(parser)
     add_list(parser, "--faults", FAULTS, FAULTS)
     add_list(parser, "--libraries", PROGRAMS, ())
     parser.add_argument("--rounds", type=int, default=20)
     parser.add_argument("--level", default="linearizable")
+    parser.add_argument("--wait-for-copy", choices=("on", "off"), default="on", help="for lost-machine")
     parser.add_argument("--keep", metavar="FOLDER", help="leaves the logs there")
 
 
 def run(arguments, report):
-    say(f"seed {arguments.seed}, level {arguments.level}, {arguments.rounds} rounds")
-    with report.workspace("failover", parent=arguments.keep) as work, Run(arguments, work) as cluster:
-        report.each(rounds(cluster, arguments))
+    if "rounds" in arguments.scenarios:
+        say(f"seed {arguments.seed}, level {arguments.level}, {arguments.rounds} rounds")
+        with report.workspace("failover", parent=arguments.keep) as work, Run(arguments, work) as cluster:
+            report.each(rounds(cluster, arguments))
+    if "lost-machine" in arguments.scenarios:
+        with report.workspace("lost-machine", parent=arguments.keep) as work:
+            report.each(lost_machine(arguments, work))
 
 
 SUBJECT = Subject(SCENARIOS, run, add_options)

@@ -1,0 +1,181 @@
+using KvStore.Core.Replication.MutationStreams;
+using KvStore.Simulator.Cluster;
+using static KvStore.Simulator.Tests.Runs.FaultyDiskStage;
+
+namespace KvStore.Simulator.Tests.Runs;
+
+/// <summary><c>wait-for-copy</c> on three whole nodes, in virtual time.</summary>
+public sealed class OneCopyTests : IDisposable
+{
+    private const double LeaderTimeout = 1.5;
+    private const double Hedge = 0.02;
+
+    private readonly FaultyDiskStage _stage = new(3);
+    private readonly Machine _leader;
+    private readonly Machine[] _followers;
+
+    public OneCopyTests()
+    {
+        (_leader, _followers) = (_stage.Leader, _stage.Followers);
+        _stage.Ask(_followers[0], "CONFIG SET wait-for-copy yes").ShouldBe("OK");
+        _stage.Ask(_leader, "RPUSH jobs a b", "SET n 1").ShouldBe("OK");
+        _stage.Run(seconds: 1);
+    }
+
+    public void Dispose() => _stage.Dispose();
+
+    [Theory]
+    [InlineData("INCR n")]
+    [InlineData("MULTI", "INCR n", "EXEC")]
+    [InlineData("EVAL return(redis.call('INCR','n')) 0")]
+    [InlineData("BLPOP jobs 0")]
+    [InlineData("CONSISTENCY one", "SET n 2")]
+    public void Every_kind_of_write_waits_for_a_peer(params string[] commands)
+    {
+        Mute(_leader);
+        var replies = _stage.Send(_leader, commands);
+        _stage.Run(seconds: 0.5);
+        replies.Count.ShouldBeLessThan(commands.Length);
+
+        _stage.Cluster.Network.Mend(_leader.Name, _followers[1].Name);
+        _stage.Run(seconds: 0.5);
+        replies.Count.ShouldBe(commands.Length);
+        ReplicaOf(_leader).CopyWait.State.ShouldBe(CopyState.On);
+    }
+
+    [Fact]
+    public void A_read_waits_for_the_write_that_it_shows_and_a_status_command_does_not()
+    {
+        var blocked = _stage.Send(_leader, "BLPOP empty 0");
+        _stage.Run(seconds: 0.1);
+        Mute(_leader);
+        _stage.Send(_leader, "INCR n", "RPUSH empty job");
+        _stage.Run(seconds: 0.1);
+
+        var (read, ping) = (_stage.Send(_leader, "GET n"), _stage.Send(_leader, "PING"));
+        _stage.Run(seconds: 0.3);
+
+        (read.Count, blocked.Count, ping.Count).ShouldBe((0, 0, 1));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void A_dead_follower_delays_no_write_for_more_than_a_hedge(int dead)
+    {
+        _stage.Ask(_leader, "INCR n");
+        _stage.Cluster.CutPower(_followers[dead]);
+
+        for (var n = 3; n < 8; n++)
+        {
+            var replies = _stage.Send(_leader, "INCR n");
+            _stage.Run(Hedge);
+            replies.ShouldBe([$"{n}"]);
+        }
+    }
+
+    [Fact]
+    public void Without_a_follower_the_leader_replies_alone_after_a_timeout_and_says_so()
+    {
+        Array.ForEach(_followers, _stage.Cluster.CutPower);
+        var replies = _stage.Send(_leader, "INCR n");
+        _stage.Run(LeaderTimeout - 0.1);
+        replies.ShouldBeEmpty();
+
+        _stage.Run(seconds: 0.3);
+        replies.ShouldBe(["2"]);
+        _stage.Ask(_leader, "INFO replication").ShouldContain("wait_for_copy:alone\r\nwait_for_copy_timeouts:1\r\n");
+        _stage.Ask(_leader, "INFO doctor").ShouldContain("replies without a copy");
+
+        _stage.Cluster.Start(_followers[0]);
+        _stage.Run(seconds: 30);
+        _stage.Ask(_leader, "INFO replication").ShouldContain("wait_for_copy:on");
+    }
+
+    [Fact]
+    public void With_a_minimum_of_replicas_no_write_is_acknowledged_alone()
+    {
+        _stage.Ask(_leader, "CONFIG SET min-replicas-to-write 1");
+        Mute(_leader);
+
+        _stage.Ask(_leader, "INCR n").ShouldContain("TIMEOUT no other node has confirmed a copy");
+        _stage.Ask(_leader, "INCR n").ShouldContain("NOREPLICAS");
+        _stage.Ask(_leader, "LLEN jobs").ShouldBe("2");
+    }
+
+    [Fact]
+    public void Turning_it_off_releases_the_replies()
+    {
+        Mute(_leader);
+        var replies = _stage.Send(_leader, "INCR n");
+        _stage.Run(seconds: 0.1);
+
+        _stage.Send(_leader, "CONFIG SET wait-for-copy no");
+        _stage.Run(Hedge);
+
+        replies.ShouldBe(["2"]);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_pop_that_nobody_received_is_discarded_when_its_leader_returns(bool hasSaved)
+    {
+        PopAndDie(afterSeconds: 0.3, hasSaved).ShouldBeEmpty();
+
+        Return();
+
+        _stage.Cluster.Running.ShouldAllBe(machine => _stage.Ask(machine, "LLEN jobs") == "2");
+        _stage.Ask(_leader, "INFO replication").ShouldContain("mutations_lost_in_discards:1\r\n");
+        _stage.Ask(_leader, "INFO doctor").ShouldNotContain("set aside");
+    }
+
+    [Fact]
+    public void A_pop_that_was_acknowledged_alone_is_kept_when_its_leader_returns()
+    {
+        PopAndDie(afterSeconds: LeaderTimeout + 0.3).ShouldBe(["a"]);
+
+        Return();
+
+        _stage.Cluster.Running.ShouldAllBe(machine => _stage.Ask(machine, "LLEN jobs") == "1");
+    }
+
+    [Fact]
+    public void A_write_is_kept_if_the_peers_that_could_have_confirmed_it_have_restarted()
+    {
+        PopAndDie(afterSeconds: 0.3);
+        Array.ForEach(_followers, _stage.Cluster.CutPower);
+        Array.ForEach(_followers, follower => _stage.Cluster.Start(follower));
+        _stage.Run(seconds: 30);
+
+        Return();
+
+        _stage.Cluster.Running.ShouldAllBe(machine => _stage.Ask(machine, "LLEN jobs") == "1");
+    }
+
+    private void Mute(Machine machine)
+    {
+        foreach (var other in _stage.Cluster.Machines)
+            _stage.Cluster.Network.Cut(machine.Name, other.Name);
+    }
+
+    private List<string> PopAndDie(double afterSeconds, bool hasSaved = false)
+    {
+        Mute(_leader);
+        var replies = _stage.Send(_leader, "LPOP jobs");
+        _stage.Run(Hedge);
+        if (hasSaved)
+            _stage.Send(_leader, "BGSAVE");
+        _stage.Run(afterSeconds);
+        _stage.Cluster.Kill(_leader);
+        _stage.Run(seconds: 3);
+        _stage.Cluster.Network.MendAll();
+        return replies;
+    }
+
+    private void Return()
+    {
+        _stage.Cluster.Start(_leader);
+        _stage.Run(seconds: 30);
+    }
+}
