@@ -22,6 +22,9 @@ internal sealed record LineLoad(string Kind, Func<int, string> Compose, int Repl
 
     public int Clients { get; init; } = 50;
 
+    /// <summary>A command that each connection sends once it has its replies; null for none.</summary>
+    public string? Then { get; init; }
+
     /// <summary>Requests under way on each connection.</summary>
     public int Pipeline { get; init; } = 16;
 
@@ -84,10 +87,22 @@ internal sealed record LineLoad(string Kind, Func<int, string> Compose, int Repl
             {
                 for (var lines = 0; lines < Pipeline * ReplyLines;)
                     lines += CountLines(replies.AsSpan(0, socket.Receive(replies)));
-                latencies.AddRange(Enumerable.Repeat((clock.Elapsed - began).TotalMilliseconds, Pipeline));
+                if (Then is not null)
+                    socket.Send(Encoding.ASCII.GetBytes(Then));
+                else
+                    NoteAnswered(began);
+            }
+            foreach (var socket in Then is null ? [] : sockets)
+            {
+                while (CountLines(replies.AsSpan(0, socket.Receive(replies))) == 0)
+                    continue;
+                NoteAnswered(began);
             }
         }
         return LoadResult.Of(latencies, clock.Elapsed);
+
+        void NoteAnswered(TimeSpan began) =>
+            latencies.AddRange(Enumerable.Repeat((clock.Elapsed - began).TotalMilliseconds, Pipeline));
     }
 
     /// <summary>Opens a connection on loopback.</summary>

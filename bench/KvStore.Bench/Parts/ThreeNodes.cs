@@ -97,7 +97,8 @@ internal static class ThreeNodes
 
     private static async Task<List<Figure>> CompareCopiesAsync(Bench bench)
     {
-        const string redis = "Redis and 2 replicas, WAIT 1";
+        const string afterReply = "Redis and 2 replicas, WAIT 1 after the reply";
+        const string pipelined = "Redis and 2 replicas, WAIT 1 in the same packet";
         var copying = Contender.KvStore("KvStore × 3, one copy", 3, "kv.consistency.wait-for-copy=on") with
         {
             OnBuild = null,
@@ -110,13 +111,25 @@ internal static class ThreeNodes
 
         (string Row, Func<string, ILoad> LoadOf) At(int clients, int pipeline)
         {
-            RoleLoad Shaped(LineLoad load) => AtLeader(load with { Clients = clients, Pipeline = pipeline });
-            var (ours, theirs) = (Shaped(LineLoad.RedisSet), Shaped(LineLoad.RedisSetAndWait));
-            return ($"{ours.Name}, beside WAIT", server => (server == redis ? theirs : ours).WithRequests(10_000));
+            RoleLoad LoadOf(string server)
+            {
+                var load = server switch
+                {
+                    afterReply => LineLoad.RedisSet with { Then = LineLoad.Resp("WAIT", "1", "0") },
+                    pipelined => LineLoad.RedisSetAndWait,
+                    _ => LineLoad.RedisSet,
+                };
+                return AtLeader(load with { Clients = clients, Pipeline = pipeline, Requests = 10_000 });
+            }
+            return ($"{LoadOf(copying.Name).Name}, beside WAIT", LoadOf);
         }
         figures.AddRange(await (bench with { Pacing = bench.Pacing ?? Pacing.Brief }).CompareAsync(
             Copies,
-            [Contender.Redis(Peer.Redis, redis, 2, Throughput.EverySecond), copying],
+            [
+                Contender.Redis(Peer.Redis, afterReply, 2, Throughput.EverySecond),
+                Contender.Redis(Peer.Redis, pipelined, 2, Throughput.EverySecond),
+                copying,
+            ],
             At(clients: 50, pipeline: 1),
             At(clients: 50, pipeline: 16),
             At(clients: 1, pipeline: 1)));

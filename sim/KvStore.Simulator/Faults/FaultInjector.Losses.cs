@@ -12,6 +12,8 @@ internal sealed partial class FaultInjector
     /// <summary>Its links fail one after another within this time, which is far below the leader timeout.</summary>
     private const int DyingMs = 400;
 
+    private const int LatestArrivalMs = 4_000;
+
     private static readonly FaultKind[] Endings = [FaultKind.Kill, FaultKind.PowerCut, FaultKind.Replace];
 
     private bool _isDying;
@@ -32,8 +34,19 @@ internal sealed partial class FaultInjector
         if (!IsWithinModel(ending, victim))
             return false;
         var (stillHears, isNoticed) = (random.Next(2) == 0, random.Next(2) == 0);
+        // The kernel of a killed process goes on sending, so its last messages may arrive when the network heals.
+        var lateMs = ending.Kind == FaultKind.Kill && !isNoticed ? random.Next(DyingMs, LatestArrivalMs) : 0;
+        var arrival = queue.Now + TimeSpan.FromMilliseconds(lateMs);
         foreach (var other in cluster.Machines.Where(other => other != victim))
-            queue.After(TimeSpan.FromMilliseconds(random.Next(DyingMs)), () => Cut(victim, other, stillHears));
+        {
+            queue.After(TimeSpan.FromMilliseconds(random.Next(DyingMs)), () =>
+            {
+                if (lateMs > 0)
+                    cluster.Network.Clog(victim.Name, other.Name, arrival);
+                else
+                    Cut(victim, other, stillHears);
+            });
+        }
         _isDying = true;
         queue.After(TimeSpan.FromMilliseconds(DyingMs), () => End(ending, victim, isNoticed));
         return true;

@@ -46,7 +46,7 @@ public sealed class GoldenBytesTests
         foreach (var message in PeerCodecTests.Samples)
         {
             byte[] frame = [(byte)PeerCodec.Manifest(message)[0], .. PeerCodec.Encode(message)];
-            if (message is not LinkMessage)
+            if (message is not (LinkMessage or CopyMessage))
             {
                 Should.Throw<FormatException>(() => PeerCodec.DecodeDirect(frame));
                 continue;

@@ -79,6 +79,12 @@ class Network:
                 ip(f"-n {self.router} rule add {rule} priority 10 blackhole")
                 self.rules.append(rule)
 
+    def mute(self, host: int) -> None:
+        """Loses all that a host sends, from one moment on."""
+        rule = f"from {self.address(host)}"
+        ip(f"-n {self.router} rule add {rule} priority 10 blackhole")
+        self.rules.append(rule)
+
     def heal(self) -> None:
         while self.rules:
             ip(f"-n {self.router} rule del {self.rules.pop()} priority 10 blackhole", check=False)

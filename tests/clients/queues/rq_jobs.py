@@ -18,6 +18,17 @@ login = {"username": os.environ.get("RQ_USER"), "password": os.environ.get("RQ_P
 queue = Queue(connection=Redis("127.0.0.1", int(port), int(os.environ.get("RQ_DB", 0)), **login))
 
 
+class RecordingQueue(Queue):
+    """A worker that gets an error drops the job that it holds. This tells that from a job which the store has lost."""
+
+    @classmethod
+    def lpop(cls, *given, **named):
+        popped = super().lpop(*given, **named)
+        if popped:
+            record("received", popped[1].decode())
+        return popped
+
+
 def await_status(job, status):
     until = time.monotonic() + 60
     while job.get_status() != status:
@@ -26,9 +37,10 @@ def await_status(job, status):
 
 
 if role == "work":
-    Worker([queue], connection=queue.connection).work(logging_level="WARNING", with_scheduler=True)
+    worker = Worker([queue.name], connection=queue.connection, queue_class=RecordingQueue)
+    worker.work(logging_level="WARNING", with_scheduler=True)
 elif role == "produce":
-    produce(lambda job: queue.enqueue(record, "ran", job), arguments[0], int(arguments[1]))
+    produce(lambda job: queue.enqueue(record, "ran", job, job_id=job), arguments[0], int(arguments[1]))
 else:
     scheduled = queue.enqueue_in(timedelta(seconds=1), sum, [1, 2])
     dependent = queue.enqueue(sum, [3, 4], depends_on=scheduled)

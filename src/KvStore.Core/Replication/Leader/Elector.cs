@@ -260,6 +260,8 @@ internal sealed class Elector(
 
     private void Report(LeaderView view)
     {
+        if (view.Leader != View.Leader)
+            Followed?.LeftAtMs = context.ElapsedMs;
         if (view != View)
             context.Leader = view with { Sequence = View.Sequence + 1 };
     }

@@ -28,6 +28,9 @@ internal sealed class Peer(IncarnationId replica, string member, HealthTracker h
     /// <summary>While it lags, the election does not follow it before this running time.</summary>
     public long IgnoredUntilMs { get; set; }
 
+    /// <summary>When this replica last stopped following it, in elapsed time; null if it never has.</summary>
+    public long? LeftAtMs { get; set; }
+
     /// <summary>Its last position that was overdue here. It may be newer than its status.</summary>
     public VersionVector Position { get; set; } = VersionVector.Empty;
 

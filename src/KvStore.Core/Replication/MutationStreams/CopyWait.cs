@@ -93,6 +93,20 @@ public sealed class CopyWait
 
     internal void Restore(CopyWaitItem item) => Logged = item.Witnesses.Count > 0 ? item : null;
 
+    /// <summary>
+    /// Whether mutations of a deposed leader must be dropped, because it may be dead and no peer has them. No client
+    /// was told of them then, and they could undo later writes. If it lives, they are fetched once it answers.
+    /// </summary>
+    internal bool IsFenced(Mutations message)
+    {
+        if (State <= CopyState.Pending || message.Origin == _context.Leader.Leader)
+            return false;
+        if (_peers.Find(message.Origin) is not { LeftAtMs: { } leftAtMs } origin)
+            return false;
+        var hasAnsweredSince = origin.Health.Trips?.ConfirmedAtMs > leftAtMs;
+        return origin.Leader.Leader == origin.Replica && !hasAnsweredSince && !HasAnotherPeer(origin, message.First);
+    }
+
     /// <summary>Sends the request that is due. The pending mutations must have been published.</summary>
     internal void Flush()
     {
@@ -166,6 +180,9 @@ public sealed class CopyWait
     // A long command delays the peers that apply it.
     private long TimeoutMs() =>
         _context.Times.TimeoutMs + (_peers.All.Any(IsWitness) ? _peers.Health.PatienceMs : 0);
+
+    private bool HasAnotherPeer(Peer origin, long number) => _peers.All.Any(peer => peer != origin && peer.Ready
+        && Math.Max(peer.Vector[origin.Replica].Number, peer.Position[origin.Replica].Number) >= number);
 
     private bool IsWitness(Peer peer) => _peers.IsLive(peer) && _peers.Registry.IsCurrent(peer.Replica);
 

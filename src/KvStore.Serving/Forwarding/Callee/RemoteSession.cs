@@ -29,7 +29,6 @@ public sealed class RemoteSession : IRemoteSession
     private long? _lastReplyBytes;
     private long _watchNumber;
     private bool _isBlocked;
-    private bool _wasBlocked;
     private bool _isAbandoned;
     private RunOutcome? _stoppedAs;
 
@@ -53,11 +52,8 @@ public sealed class RemoteSession : IRemoteSession
     /// <summary>True if its client is connected to this node.</summary>
     public bool IsLocal => _link.IsLocal;
 
-    /// <summary>
-    /// True if its caller has this node's writes before its client gets the replies. It does not insist on that for a
-    /// command that has been blocked.
-    /// </summary>
-    public bool IsCopiedByCaller => _link.IsPeer && !IsLocal && Request is { IsForLeader: true } && !_wasBlocked;
+    /// <summary>True if its caller has this node's writes before its client gets the replies.</summary>
+    public bool IsCopiedByCaller => _link.IsPeer && !IsLocal && Request is { IsForLeader: true };
 
     internal long Id { get; }
 
@@ -144,7 +140,7 @@ public sealed class RemoteSession : IRemoteSession
 
     void IRemoteSession.OnBlocked(long timeoutMs, RequestArguments? resolved)
     {
-        _isBlocked = _wasBlocked = true;
+        _isBlocked = true;
         _link.OnBlocked(this, timeoutMs, resolved);
     }
 
@@ -171,7 +167,7 @@ public sealed class RemoteSession : IRemoteSession
     /// <summary>Accepts a request that has been read into the session and the batch.</summary>
     internal void Begin(Request request)
     {
-        (Request, Session.IsGone, Definitions, _wasBlocked) = (request, false, null, false);
+        (Request, Session.IsGone, Definitions) = (request, false, null);
 
         // A watch that began in another session, or has ended here, has missed changes. The keys that this session
         // has may be those of an earlier watch, and must not count as slots of the transaction.

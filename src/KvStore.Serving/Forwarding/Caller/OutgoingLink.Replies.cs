@@ -91,8 +91,8 @@ internal sealed partial class OutgoingLink
         // A round's reply is committed.
         if (!IsPeer || handle.Target == Target.Round)
             return false;
-        // A pop is delivered all the same: a job that runs twice is better than one that is lost.
-        return !handle.Client.IsInBlockingCommand;
+        // Unless every reply needs a copy, a pop is delivered: a job that runs twice is better than one that is lost.
+        return replica.CopyWait.IsWanted || !handle.Client.IsInBlockingCommand;
     }
 
     private void NoteWrite(SessionHandle handle, Position? reached)

@@ -24,7 +24,7 @@ class Library:
     def __init__(self, name, network, work, producer_host=2):
         self.name, self.network, self.folder = name, network, work / name
         self.folder.mkdir()
-        for file in ("acknowledged", "failed", "ran"):
+        for file in ("acknowledged", "failed", "received", "ran"):
             (self.folder / file).touch()
         self.workers = [self.start(node, "work", str(node)) for node in WORKER_HOSTS]
         self.producer = self.start(producer_host, "produce", "job", str(ENDLESS))
@@ -41,6 +41,10 @@ class Library:
 
     def lost(self):
         return set(self.jobs("acknowledged")) - set(self.jobs("ran"))
+
+    def undelivered(self):
+        """The lost jobs, without those that a worker has received and then dropped."""
+        return self.lost() - set(self.jobs("received"))
 
     def restart_workers(self):
         """Acts as their supervisor. RQ's worker ends at an error such as TIMEOUT."""

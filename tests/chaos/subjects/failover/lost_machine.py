@@ -2,15 +2,16 @@
 
 import time
 
-from harness import faults
 from harness.cluster import QUICK_DOWNING, Cluster, Layout
-from harness.waiting import PATIENCE_SECONDS, holds_within, wait_until
+from harness.waiting import holds_within, wait_until
 
 from .libraries import Library
 
 LEADER = 1
 # Far below the leader timeout, after which a leader replies alone.
 MUTE_SECONDS = 0.4
+# BullMQ finds a stalled job within two of its checks.
+DRAIN_SECONDS = 70
 
 
 def await_jobs(libraries):
@@ -27,10 +28,11 @@ def lose_leader(cluster, libraries, keeps_disk):
     cluster.await_whole()
     cluster.make_leader(LEADER)
     await_jobs(libraries)
-    with faults.cut(cluster, [LEADER], cluster.others(LEADER), one_way=True):
-        time.sleep(MUTE_SECONDS)
-        cluster.kill(LEADER)
-        wait_until("another node leads", lambda: cluster.leader(seen_by=2) in cluster.others(LEADER))
+    cluster.network.mute(LEADER)
+    time.sleep(MUTE_SECONDS)
+    cluster.kill(LEADER)
+    wait_until("another node leads", lambda: cluster.leader(seen_by=2) in cluster.others(LEADER))
+    cluster.network.heal()
     if not keeps_disk:
         cluster.wipe(LEADER)
     cluster.start(LEADER)
@@ -49,10 +51,10 @@ def lose_machines(arguments, work):
             await_jobs(libraries)
             for library in libraries:
                 library.producer.terminate()
-            holds_within(PATIENCE_SECONDS, lambda: not any(library.lost() for library in libraries))
+            holds_within(DRAIN_SECONDS, lambda: not any(library.undelivered() for library in libraries))
             yield True, f"{cluster.log(LEADER).count('were never acknowledged')} returns discarded writes"
             for library in libraries:
-                yield not library.lost(), library.describe()
+                yield not library.undelivered(), f"{library.describe()}; {len(library.undelivered())} reached no worker"
         finally:
             for library in libraries:
                 library.close()
