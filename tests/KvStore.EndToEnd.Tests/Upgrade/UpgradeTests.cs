@@ -138,6 +138,20 @@ public sealed class UpgradeTests : FixtureSpec
         (notes.Count, notes[0].DeadlineMs).ShouldBe((2, 4_000_000_000_000));
     }
 
+    [Fact]
+    public async Task A_folder_whose_replies_waited_for_a_copy_knows_the_witnesses()
+    {
+        using var disk = new FileDisk(Path.Combine(await ExtractAsync("protocol19-copies"), "data", "n0"));
+        var id = FolderIdentity.Find(disk.Folder)!.Replica;
+        using var replica = new Replica(new() { Name = "n0", Durable = true }, new(1), hashSeed: 1, member: "", id);
+        using var recovery = new Recovery(disk, id);
+
+        recovery.Step(int.MaxValue, new ReplicaSink(replica)).ShouldBeTrue();
+
+        replica.Persistence.BeginSnapshot().OfType<CopyWaitItem>().ShouldHaveSingleItem().Witnesses.Count.ShouldBe(2);
+        replica.Data.Live.TryGet("uncopied"u8, out _).ShouldBeTrue();
+    }
+
     [Theory]
     [InlineData("protocol17-history")]
     [InlineData("protocol17-flushdb")]
