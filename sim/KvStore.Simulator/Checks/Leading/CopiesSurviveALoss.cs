@@ -8,17 +8,17 @@ using KvStore.Simulator.Linearizability;
 namespace KvStore.Simulator.Checks.Leading;
 
 /// <summary>
-/// With <c>wait-for-copy</c>, the leader after the loss of a node has every write of it that a client was told of or
-/// has read. No other write of that node takes effect later. The histories of counters, queues and transactions are
-/// judged too, because such a run is one <see cref="StablePeriod"/>. Under any faults, a node that returns discards
-/// only writes that no client has seen.
+/// With <c>wait-for-copy</c>, the loss of a node loses no write that a client was told of or has read. A lost leader's
+/// successor has those before it serves, and no other write of that leader takes effect later. The histories of
+/// counters, queues and transactions are judged too, because such a run is one <see cref="StablePeriod"/>. Under any
+/// faults, a node that returns discards only writes that no client has seen.
 /// </summary>
 internal sealed class CopiesSurviveALoss(RunView view) : Invariant(view)
 {
     // The last mutation of each origin that a reply has shown.
     private readonly Dictionary<IncarnationId, (Written Written, ClientOperation By)> _shown = [];
 
-    // For each lost origin, the number with which its group went on; null until that has a leader again.
+    // For each lost leader, the number with which its group went on; null until that has a leader again.
     private readonly Dictionary<IncarnationId, long?> _lost = [];
 
     public override string Name => "copies survive a loss";
@@ -27,8 +27,9 @@ internal sealed class CopiesSurviveALoss(RunView view) : Invariant(view)
 
     public override void OnEnding(Machine machine)
     {
-        if (View.Plan.HasOnlySingleLosses)
-            _lost.TryAdd(machine.Process!.Replica!.Incarnation, null);
+        // A follower writes only at level one, where nothing waits for the writes of another node.
+        if (View.Plan.HasOnlySingleLosses && machine.Process!.Replica is { Leadership.IsClaiming: true } leader)
+            _lost.TryAdd(leader.Incarnation, null);
     }
 
     public override void OnRebuildBegun(Machine machine)
@@ -71,6 +72,21 @@ internal sealed class CopiesSurviveALoss(RunView view) : Invariant(view)
                 continue;
             _lost[origin] = number;
             Check(origin);
+        }
+    }
+
+    public override void AtEnd()
+    {
+        if (!View.Plan.HasOnlySingleLosses)
+            return;
+        foreach (var (written, by) in _shown.Values.Where(shown => View.Of(shown.Written) == View))
+        {
+            Checked();
+            foreach (var machine in View.Running)
+            {
+                if (NumberAt(machine.Process!.Replica!, written.Origin) < written.Number)
+                    Fail($"{machine} lacks {written} in the end, after {by}");
+            }
         }
     }
 
