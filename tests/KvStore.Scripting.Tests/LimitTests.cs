@@ -47,6 +47,7 @@ public sealed class LimitTests : IDisposable
     [InlineData("local function f(n) for i = 1, 60 do if n > 0 then coroutine.wrap(f)(n - 1) end end end f(9)")]
     [InlineData("local t = {} for i = 1, 24 do t = {t, t} end return t")]
     [InlineData("local t = {} for i = 1, 30 do t = {t, t} end return cjson.encode(t)")]
+    [InlineData("local t = {} for i = 1, 15 do t = {t, t, t, t, t, t} end return cmsgpack.pack(t)")]
     [InlineData("local co = coroutine.create(function() while true do end end) coroutine.resume(co) return 1")]
     [InlineData("local t = setmetatable({}, {__close = function() while true do end end}) "
         + "pcall(coroutine.wrap(function() local x <close> = t redis.call('nosuch') end)) while true do end")]
@@ -121,6 +122,8 @@ public sealed class LimitTests : IDisposable
 
     [Theory]
     [InlineData(ManyTimesOne + "return cjson.encode(t)")]
+    [InlineData(ManyTimesOne + "return cmsgpack.pack(t)")]
+    [InlineData("return #cmsgpack.unpack('\\221\\0\\16\\0\\0' .. string.rep('\\144', 2^20))")]
     [InlineData(ManyTimesOne + "return redis.call('del', unpack(t))")]
     [InlineData("return loadstring('--' .. string.rep('x', 5e6))")]
     [InlineData("return #cjson.decode('[' .. string.rep('1,', 3e6) .. '1]')")]

@@ -77,7 +77,10 @@ internal sealed class Budget(Launcher launcher, string host)
         // The list must never be short enough for the encoding of small collections.
         new Exchange("the fill", client, "LPUSH list m:#", Commands: 1000).Run();
         Exchange[] exchanges =
-            [.. Pipelined.Select(text => new Exchange($"{text.Split(' ')[0]}, P={Pipeline}", client, text, Pipeline))];
+        [
+            .. Pipelined.Select(text => new Exchange($"{text.Split(' ')[0]}, P={Pipeline}", client, text, Pipeline)),
+            new("a job's script", client, await JobScript.LoadAsync(server), Commands: 1),
+        ];
         Process[] nodes = [.. server.Processes];
         await CountBytesAndCallsAsync(nodes, exchanges);
         using var instructions = new InstructionCounter(nodes[0]);

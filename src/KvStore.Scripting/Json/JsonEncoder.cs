@@ -45,19 +45,7 @@ internal sealed unsafe class JsonEncoder(JsonSettings settings, ArrayMark mark, 
     }
 
     private static LuaException Refusal(LuaType type, string reason) =>
-        new($"Cannot serialise {TypeName(type)}: {reason}");
-
-    private static string TypeName(LuaType type) => type switch
-    {
-        LuaType.Nil => "nil",
-        LuaType.Boolean => "boolean",
-        LuaType.Number => "number",
-        LuaType.String => "string",
-        LuaType.Table => "table",
-        LuaType.Function => "function",
-        LuaType.Thread => "thread",
-        _ => "userdata",
-    };
+        new($"Cannot serialise {type.Name()}: {reason}");
 
     // Tables that hold each other, or one string, many times make a text of any length.
     private void Append(ReadOnlySpan<byte> text)

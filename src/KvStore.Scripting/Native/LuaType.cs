@@ -30,3 +30,19 @@ internal enum LuaType
     /// <summary>A coroutine.</summary>
     Thread = 8,
 }
+
+internal static class LuaTypes
+{
+    /// <summary>As Lua's <c>type</c> has it. A missing argument is nil.</summary>
+    public static string Name(this LuaType type) => type switch
+    {
+        LuaType.None or LuaType.Nil => "nil",
+        LuaType.Boolean => "boolean",
+        LuaType.Number => "number",
+        LuaType.String => "string",
+        LuaType.Table => "table",
+        LuaType.Function => "function",
+        LuaType.Thread => "thread",
+        _ => "userdata",
+    };
+}

@@ -1,6 +1,7 @@
 using System.Text;
 using KvStore.Protocol.Resp;
 using KvStore.Scripting.Json;
+using KvStore.Scripting.MessagePack;
 using KvStore.Scripting.Native;
 using KvStore.Scripting.Patterns;
 using KvStore.Scripting.Values;
@@ -207,6 +208,8 @@ internal sealed partial class LuaSandbox : IDisposable
         var json = new JsonLibrary(_machine);
         json.Push();
         Stack.SetField("cjson"u8);
+        new MessagePackLibrary(_machine).Push();
+        Stack.SetField("cmsgpack"u8);
         Stack.Push((long)(seed & 0xFFFF_FFFF_FFFF));
         Stack.SetField("seed"u8);
         Add("defineArrayMark"u8, json.ArrayMark.Define);

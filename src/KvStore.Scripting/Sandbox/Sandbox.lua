@@ -215,7 +215,7 @@ globals.bit = protect(library('Bit'))
 globals.cjson = protect(host.cjson)
 host.defineArrayMark(getmetatable(proxied.set({}, protect({ __is_cjson_array = true }))))
 globals.os = protect({ clock = host.clock })
-globals.cmsgpack = protect(library('MessagePack'))
+globals.cmsgpack = protect(host.cmsgpack)
 globals.struct = protect(library('Struct'))
 globals.redis = protect(library('Redis'))
 shownBy[metatables['']].__index = globals.string

@@ -38,7 +38,9 @@ internal sealed class CrossingWatch
     {
         _command = "eval";
         _noting.Of(spec, arguments, script.Session);
-        _noting.OfScript(script.Arguments, script.Database);
+        if (!script.HasCrossed)
+            _noting.OfScript(script.Arguments, script.Database);
+        script.HasCrossed = true;
         if (script.Arguments.Count > 3 && script.Arguments[2].SequenceEqual("0"u8))
             NoteFirstWords(spec, arguments, script);
     }

@@ -30,11 +30,14 @@ internal sealed class ScriptScope
     /// <summary>Whether the script has called a write command.</summary>
     public bool HasWritten { get; set; }
 
+    /// <summary>Whether <see cref="CrossingWatch"/> has noted the keys of its command.</summary>
+    public bool HasCrossed { get; set; }
+
     /// <summary>Begins a run for the connection that sent the script.</summary>
     public void Begin(ClientSession client, bool isReadOnly, bool allowsOom)
     {
         (Session, Database, _isReadOnly, AllowsOom) = (client, client.Database, isReadOnly, allowsOom);
-        HasWritten = false;
+        HasWritten = HasCrossed = false;
     }
 
     /// <summary>Ends the run. A SELECT in the script does not outlast it.</summary>
