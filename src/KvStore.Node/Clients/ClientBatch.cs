@@ -29,6 +29,9 @@ public abstract class ClientBatch(CommandBatch commands) : INoSerializationVerif
     /// <summary>True if its client's node is a peer that passes the replies on only once it has the writes.</summary>
     internal virtual bool IsCopiedByCaller => false;
 
+    /// <summary>True if it was suspended with replies that needed a copy. Used on the store's turn.</summary>
+    internal bool OwesCopy { get; set; }
+
     /// <summary>Has the store go on with it after a wait. Used on the store's turn.</summary>
     internal Action? Resume { get; set; }
 

@@ -1,4 +1,5 @@
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.MutationStreams;
 using KvStore.Loop;
 using KvStore.Node.Clients;
 using KvStore.Node.Polling;
@@ -26,6 +27,7 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
     private readonly MemoryBudget _memory = commands.Memory;
     private readonly Reminder _burstOver = new(store, BurstOver.Instance);
     private readonly ReplyGate _gate = shard.Gate;
+    private readonly CopyWait _copies = shard.Replica.CopyWait;
     private readonly ReadyQueue _ready = commands.Ready;
     private readonly Reminder _nextSlice = new(store, NextSlice.Instance);
     private readonly BlockedClients _blocked = commands.Blocked;
@@ -230,9 +232,11 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
         shard.Drain();
         isReadOnly = isReadOnly && flushed == shard.Replica.Data.FlushVersion;
         isReadOnly |= shard.Replica.Disks.Own.Condition != DiskCondition.Quick && ShowsNoData(batch);
+        var needsCopy = (_copies.MustWait || batch.OwesCopy) && !isReadOnly && NeedsCopy(batch);
+        batch.OwesCopy = needsCopy && status == BatchStatus.Suspended;
         if (status == BatchStatus.Suspended)
             Park(batch);
-        else if (shard.Replica.CopyWait.MustWait && !isReadOnly && NeedsCopy(batch))
+        else if (needsCopy)
             shard.HoldForCopy(batch, status);
         else
             _gate.Return(batch, status, isReadOnly, log.Awaited, log.Answerable);

@@ -104,6 +104,18 @@ public sealed class OneCopyTests : IDisposable
     }
 
     [Fact]
+    public void Neither_is_one_whose_pipeline_waits_beyond_the_timeout()
+    {
+        _stage.Ask(_leader, "CONFIG SET min-replicas-to-write 1");
+        Mute(_leader);
+
+        var replies = _stage.Send(_leader, "INCR n", "WAIT 1 3000");
+        _stage.Run(seconds: 4);
+
+        replies[0].ShouldContain("TIMEOUT");
+    }
+
+    [Fact]
     public void Turning_it_off_releases_the_replies()
     {
         Mute(_leader);

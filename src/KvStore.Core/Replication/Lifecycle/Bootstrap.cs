@@ -84,7 +84,9 @@ internal sealed class Bootstrap(
         context.Stage.Salvage?.IsDue = true;
         if (context.Stage.Salvage is not null)
             return;
-        if (!groups.IsMapCurrent || !KeepsUncopiedWrites())
+        if (!groups.IsMapCurrent)
+            return;
+        if (!KeepsUncopiedWrites())
             return;
         if (returns.MergeSlice(groups.Map) is { } receipts)
             registrar.Announce(receipts);

@@ -57,7 +57,7 @@ public sealed class CopyWait
     public CopyState State { get; private set; }
 
     /// <summary>Replies may leave if they show this replica's mutations only up to this number.</summary>
-    public long Released => State is CopyState.On or CopyState.Refusing ? _confirmed : long.MaxValue;
+    public long Released => NeedsCopies ? _confirmed : long.MaxValue;
 
     /// <summary>True if a reply that is made now must wait.</summary>
     public bool MustWait => State == CopyState.On && Last > _confirmed;
@@ -72,6 +72,8 @@ public sealed class CopyWait
     internal CopyWaitItem? Logged { get; private set; }
 
     internal bool NeedsFlush => _isRequestDue;
+
+    private bool NeedsCopies => State is CopyState.On or CopyState.Refusing;
 
     private long Last => _stream.Origins.Pending.Last;
 
@@ -160,10 +162,10 @@ public sealed class CopyWait
         State = FindState();
         if (State <= CopyState.Pending)
             (_isOverdue, _isRequestDue, _requested, _open) = (false, false, 0, null);
-        if (State is CopyState.On or CopyState.Refusing)
-            LogWitnesses();
-        else if (Logged?.Origin == _origin)
+        if (HasPromiseEnded())
             Log([]);
+        if (NeedsCopies)
+            LogWitnesses();
     }
 
     private CopyState FindState()
@@ -175,6 +177,14 @@ public sealed class CopyWait
         if (!_isOverdue)
             return CopyState.On;
         return RefusesAlone ? CopyState.Refusing : CopyState.Alone;
+    }
+
+    // The writes of an earlier origin are shown to clients as soon as this replica serves.
+    private bool HasPromiseEnded()
+    {
+        if (Logged is null)
+            return false;
+        return Logged.Origin == _origin ? !NeedsCopies : _context.Stage.IsServing;
     }
 
     // A long command delays the peers that apply it.

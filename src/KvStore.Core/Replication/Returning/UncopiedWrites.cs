@@ -39,8 +39,8 @@ internal sealed class UncopiedWrites(ReplicaContext context, Peers peers, Mutati
     /// <summary>The same for a replica that can drop them only by loading a peer's keyspace.</summary>
     public UncopiedVerdict JudgeRebuild() => Judge(HaveAllElse);
 
-    private static long NumberAt(List<Peer> witnesses, IncarnationId origin) =>
-        witnesses.Max(peer => Math.Max(peer.Vector[origin].Number, peer.Status!.Collected[origin].Number));
+    private static long NumberAt(List<Peer> holders, IncarnationId origin) =>
+        holders.Max(peer => Math.Max(peer.Vector[origin].Number, peer.Status!.Collected[origin].Number));
 
     private UncopiedVerdict Judge(Func<List<Peer>, bool> isSafe)
     {
@@ -50,7 +50,7 @@ internal sealed class UncopiedWrites(ReplicaContext context, Peers peers, Mutati
         var heard = logged.Witnesses.Select(peers.Find).Where(peers.IsLive).OfType<Peer>().ToList();
         if (heard.Count == 0)
             return MayHearWitness(logged) ? WaitOrKeep() : UncopiedVerdict.Keep;
-        var copied = NumberAt(heard, logged.Origin);
+        var copied = NumberAt([.. peers.All.Where(peers.IsLive)], logged.Origin);
         var uncopied = stream.Origins.AppliedOf(logged.Origin) - copied;
         if (uncopied <= 0)
             return UncopiedVerdict.Keep;
