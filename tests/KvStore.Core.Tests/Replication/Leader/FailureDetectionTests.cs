@@ -69,6 +69,27 @@ public sealed class FailureDetectionTests : IDisposable
     }
 
     [Fact]
+    public void A_leader_whose_regular_signs_of_life_are_lost_is_asked_for_more_and_stays_present()
+    {
+        var wasAsked = false;
+        _cluster.Loses = (from, to, message) =>
+        {
+            wasAsked |= from == _n2.Incarnation && message is ReachReport { Verdict.AsksForReport: true };
+            if ((from, to) != (_n1.Incarnation, _n2.Incarnation))
+                return false;
+            var isAnswer = wasAsked && message is ReachReport;
+            wasAsked &= !isAnswer;
+            return !isAnswer;
+        };
+
+        for (var tick = 0; tick < 40; tick++)
+        {
+            _cluster.Run(100);
+            _n2.Health.Of(_n1.Incarnation).HasOutage.ShouldBeFalse();
+        }
+    }
+
+    [Fact]
     public void A_leader_that_is_heard_but_hears_nobody_is_replaced_and_then_follows()
     {
         _cluster.Loses = (_, to, _) => to == _n1.Incarnation;
