@@ -172,7 +172,9 @@ public sealed class PeerHealth
 
     internal void OnReport(ReachReport report)
     {
-        OnSignOfLife(isBusy: false);
+        // A node that the cluster has removed returns with its status or heartbeat, which names its group.
+        if (Member is not null)
+            OnSignOfLife(isBusy: false);
         // Protocol 16 does not tell work from sickness.
         if (report.Verdict is not { SenderIsBusy: false })
             _busyMs = _context.RunningMs;
