@@ -57,15 +57,6 @@ internal static class FaultText
             FaultKind.OldCopyAlone => $"grow to three, and run an old copy of n1 alone for {time}",
             FaultKind.OldCopyWithNonVoter => $"grow to three, and run an old copy of n1 with a non-voter for {time}",
             FaultKind.OldCopyWithLaggard => $"grow to three, and run an old copy of n1 with a lagging n3 for {time}",
-            FaultKind.Rebalance => $"have {a} start a rebalance",
-            FaultKind.Drain => $"have {a} drain the group of {b}",
-            FaultKind.CancelRebalance => $"have {a} cancel the rebalance",
-            FaultKind.FailInMove => $"{fault.InMove.Kind} at the next phase {fault.InMove.Phase} of a move, for {time}",
-            FaultKind.AddGroup => $"a new group joins{(fault.Value % 2 == 0 ? " as spares" : "")}",
-            FaultKind.RemoveGroup => $"drain the group of {a}, and stop its nodes",
-            FaultKind.ReplaceBySpare => $"lose {a} for good, add a spare, and forget {a} after {time}",
-            FaultKind.Pin => $"have {a} pin a prefix to the group of {b}, or unpin it",
-            FaultKind.OneWayBetweenGroups => $"nothing of the group of {a} reaches that of {b} for {time}",
             FaultKind.Suspend => $"pause {a} and drop what it is sent for {time}",
             FaultKind.PauseLeader => $"{(fault.Value % 2 == 0 ? "pause" : "suspend")} the leader for {time}",
             FaultKind.Mute => $"nothing of {a} reaches anyone for {time}",
@@ -78,9 +69,23 @@ internal static class FaultText
                 $"let a minority lag, kill all, shorten the log of {a}, start these, and the rest after {time}",
             FaultKind.RotBesideLaggard => $"let a minority lag, damage the folders of {a} and the rest, restart all",
             FaultKind.RestoreCopy => $"copy the folder of {a}, and restart it from the copy after {time}",
-            _ => $"{fault.Kind} {a} {b} for {time}, {fault.Value}",
+            _ => OfGroups(fault, a, b, time),
         };
     }
+
+    private static string OfGroups(Fault fault, string a, string b, string time) => fault.Kind switch
+    {
+        FaultKind.Rebalance => $"have {a} start a rebalance",
+        FaultKind.Drain => $"have {a} drain the group of {b}",
+        FaultKind.CancelRebalance => $"have {a} cancel the rebalance",
+        FaultKind.FailInMove => $"{fault.InMove.Kind} at the next phase {fault.InMove.Phase} of a move, for {time}",
+        FaultKind.AddGroup => $"a new group joins{(fault.Value % 2 == 0 ? " as spares" : "")}",
+        FaultKind.RemoveGroup => $"drain the group of {a}, and stop its nodes",
+        FaultKind.ReplaceBySpare => $"lose {a} for good, add a spare, and forget {a} after {time}",
+        FaultKind.Pin => $"have {a} pin a prefix to the group of {b}, or unpin it",
+        FaultKind.OneWayBetweenGroups => $"nothing of the group of {a} reaches that of {b} for {time}",
+        _ => $"{fault.Kind} {a} {b} for {time}, {fault.Value}",
+    };
 
     // A run has at most nine machines.
     private static string Sides(Fault fault)

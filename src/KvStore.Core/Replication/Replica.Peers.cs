@@ -40,17 +40,8 @@ public sealed partial class Replica
                 Window.Advance();
                 _stream.Backfills.RequestAll();
                 break;
-            case Acknowledge acknowledge:
-                _stream.OnAcknowledge(acknowledge);
-                break;
-            case AcknowledgeRequest request:
-                _stream.OnAcknowledgeRequest(request);
-                break;
-            case CopyRequest request:
-                _stream.Confirmations.Receive(request);
-                break;
-            case CopyConfirmation confirmation:
-                CopyWait.Receive(confirmation);
+            case Acknowledge or AcknowledgeRequest or CopyRequest or CopyConfirmation:
+                RouteAcknowledgement(message);
                 break;
             case ReplicaStatus status:
                 HearClock(status.Name, new(status.NowMs, status.WallMs, status.Ready));
@@ -98,6 +89,27 @@ public sealed partial class Replica
                 break;
             default:
                 Repair(message);
+                break;
+        }
+    }
+
+    private void RouteAcknowledgement(PeerMessage message)
+    {
+        switch (message)
+        {
+            case Acknowledge acknowledge:
+                _stream.OnAcknowledge(acknowledge);
+                break;
+            case AcknowledgeRequest request:
+                _stream.OnAcknowledgeRequest(request);
+                break;
+            case CopyRequest request:
+                _stream.Confirmations.Receive(request);
+                break;
+            case CopyConfirmation confirmation:
+                CopyWait.Receive(confirmation);
+                break;
+            default:
                 break;
         }
     }

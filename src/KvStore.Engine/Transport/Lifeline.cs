@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace KvStore.Engine.Transport;
 
 /// <summary>
@@ -25,6 +27,7 @@ internal static class Lifeline
     public static Task HoldAsync(PeerConnection connection, Task association, CancellationToken cancellation) =>
         AwaitCloseAsync(connection, association, ListenerPatience, cancellation);
 
+    [SuppressMessage("Usage", "VSTHRD103", Justification = "CancelAsync would run callbacks off the control loop.")]
     private static async Task<bool> AwaitCloseAsync(
         PeerConnection connection, Task association, TimeSpan patience, CancellationToken cancellation)
     {

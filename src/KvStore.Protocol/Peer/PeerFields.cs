@@ -1,4 +1,3 @@
-using KvStore.Core;
 using KvStore.Core.Binary;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Versioning;
