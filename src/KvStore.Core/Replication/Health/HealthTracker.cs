@@ -48,8 +48,10 @@ public sealed class HealthTracker
     /// <summary>The same for a round. A timeout that the operator has chosen stays as it is.</summary>
     public long QuorumPatienceMs => _context.Settings.QuorumTimeoutMs == DefaultQuorumTimeoutMs ? PatienceMs : 0;
 
-    /// <summary>False while all nodes answer and can log, however bad their links are.</summary>
-    public bool SeesOutage => Disks.Own.IsFault || All.Any(static node => node.HasOutage || node.IsCutOff);
+    /// <summary>True while reports are being lost, although all nodes answer and can log.</summary>
+    public bool SeesOnlyLosses => !Disks.Own.IsFault
+        && !All.Any(static node => node.HasOutage || node.IsCutOff)
+        && All.Any(node => node.CleanMs < _context.Times.ProbationMs);
 
     /// <summary>The records of all other nodes.</summary>
     public Dictionary<IncarnationId, PeerHealth>.ValueCollection All => _nodes.Values;

@@ -12,13 +12,16 @@ namespace KvStore.Serving.Forwarding.Caller;
 /// One is in flight at a time. It has two uses:
 /// <list type="bullet">
 /// <item>The reads of this node's group wait for it, and then run here.</item>
-/// <item>It tests a leader for which a command waits. If no barrier ends in time for a leader timeout and a node
-/// has an outage, commands <see cref="Route">fall back</see> to a replica until one does.</item>
+/// <item>It tests a leader for which a command waits. If no barrier ends in time for a leader timeout, and lost
+/// messages don't explain it, commands <see cref="Route">fall back</see> to a replica until one does.</item>
 /// </list>
 /// </summary>
 internal sealed class LeaderBarrier(
     string group, CommandParts parts, NodeChooser nodes, Targets targets, RequestWriter writer)
 {
+    /// <summary>After this, the path to the leader counts as broken although its reports arrive.</summary>
+    private const long MaxLossyWaitMs = 20_000;
+
     private readonly Replica _replica = parts.Views.Replica;
 
     // Its requests belong to no connection.
@@ -114,7 +117,7 @@ internal sealed class LeaderBarrier(
         {
             OnLeaderFound();
         }
-        else if (_wantedSinceMs is { } sinceMs && IsLate(sinceMs) && _replica.Health.SeesOutage)
+        else if (_wantedSinceMs is { } sinceMs && IsLate(sinceMs) && !IsWorthWaiting(sinceMs))
         {
             SkipLeader();
         }
@@ -146,6 +149,9 @@ internal sealed class LeaderBarrier(
             return true;
         return overdueMs >= _replica.Health.Of(leader).PatienceMs;
     }
+
+    // A barrier that lossy links delay will get through, unless they drop all of its messages.
+    private bool IsWorthWaiting(long sinceMs) => _replica.Health.SeesOnlyLosses && NowMs - sinceMs < MaxLossyWaitMs;
 
     private void End(SharedBarrier wait, bool isCaughtUp)
     {
