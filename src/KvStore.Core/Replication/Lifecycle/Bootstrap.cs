@@ -104,7 +104,7 @@ internal sealed class Bootstrap(
     // The values that they have replaced are gone, so dropping them takes a rebuild.
     private bool KeepsUncopiedWrites()
     {
-        var verdict = returns.Uncopied.JudgeRebuild();
+        var verdict = returns.Uncopied.JudgeRebuild(DiscardRule.AreEnough);
         if (verdict == UncopiedVerdict.Discard)
         {
             _target = null;

@@ -37,7 +37,9 @@ internal sealed class UncopiedWrites(ReplicaContext context, Peers peers, Mutati
     public UncopiedVerdict Judge() => Judge(static _ => true);
 
     /// <summary>The same for a replica that can drop them only by loading a peer's keyspace.</summary>
-    public UncopiedVerdict JudgeRebuild() => Judge(HaveAllElse);
+    /// <param name="areEnough">Whether so many witnesses, of so many voters, allow a rebuild.</param>
+    public UncopiedVerdict JudgeRebuild(Func<int, int, bool> areEnough) =>
+        Judge(witnesses => HaveAllElse(witnesses, areEnough));
 
     private static long NumberAt(List<Peer> holders, IncarnationId origin) =>
         holders.Max(peer => Math.Max(peer.Vector[origin].Number, peer.Status!.Collected[origin].Number));
@@ -73,11 +75,11 @@ internal sealed class UncopiedWrites(ReplicaContext context, Peers peers, Mutati
         return isOverdue ? UncopiedVerdict.Keep : UncopiedVerdict.Wait;
     }
 
-    private bool HaveAllElse(List<Peer> witnesses)
+    private bool HaveAllElse(List<Peer> witnesses, Func<int, int, bool> areEnough)
     {
         var voters = peers.Registry.Current.Where(static entry => entry.Votes).ToList();
         var voting = witnesses.Count(peer => voters.Exists(voter => voter.Incarnation == peer.Replica));
-        if (!DiscardRule.AreEnough(voting, voters.Count))
+        if (!areEnough(voting, voters.Count))
             return false;
         return stream.Origins.Others.All(other => Have(witnesses, other.Key, other.Value));
     }
