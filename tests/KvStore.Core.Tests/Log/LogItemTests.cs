@@ -34,7 +34,6 @@ public sealed class LogItemTests
         new TailItem(new Proposal(new VersionStamp(8, new(9)), ((MutationsItem)TestLog.Mutation(7)).Message)),
         new FinalExpiryItem(new(1_234, 99)),
         new ClockStepItem(1_234, 99),
-        new CopyWaitItem(new(5), 1_234, [new(6), new(7)]),
         new HeldWritesItem(2, new byte[] { 1, 2, 3 }),
         new ReturnItem(new(5), 3, Vector, VersionVector.Empty, ReturnPhase.Saving, MergeObstacle.Flush),
         new AcknowledgedItem(new(5), Vector, NeedsValues: true, Tail: null),
@@ -43,6 +42,7 @@ public sealed class LogItemTests
         new TimeItem(1_234),
         new FlushMarkerItem(new(2, new(3)), Database: 4),
         new FlushMarkerItem(new(2, new(3)), Database: null),
+        new CopyWaitItem(new(5), 1_234, [new(6), new(7)]),
     ];
 
     [Theory]
@@ -71,6 +71,8 @@ public sealed class LogItemTests
         Convert.ToHexString(Encode(items[25])).ShouldBe("200100000001000000000000000169010000007801", "protocol 17");
         Convert.ToHexString(Encode(items[26])).ShouldBe("21D204000000000000", "protocol 17");
         Convert.ToHexString(Encode(items[27])).ShouldBe("22020000000000000003000000000000000104", "protocol 17");
+        Convert.ToHexString(Encode(items[29])).ShouldBe(
+            "230500000000000000D2040000000000000200000006000000000000000700000000000000", "protocol 19");
     }
 
     [Theory]

@@ -60,7 +60,7 @@ public sealed class SeedTests
 
     [Theory]
     [Trait("Category", "Gate")]
-    [InlineData(44, false)]
+    [InlineData(51, false)]
     [InlineData(14, true)]
     public void Cold_values_are_read_and_repaired_under_faults(long seed, bool isLinearizable)
     {
