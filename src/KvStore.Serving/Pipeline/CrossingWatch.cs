@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using KvStore.Commands.Execution;
 using KvStore.Core.Replication;
 using KvStore.Protocol.Resp;
@@ -11,10 +12,15 @@ internal sealed class CrossingWatch
     /// <summary>A script's first arguments are compared with the keys of each of its calls.</summary>
     private const int MaxComparedArguments = 4;
 
+    /// <summary>Watching costs a job queue's script a tenth of its time, so a busy script is only sampled.</summary>
+    private const int WatchedRunsPerSecond = 32;
+
+    private readonly Dictionary<object, int> _runsInSecond = new(ReferenceEqualityComparer.Instance);
     private readonly Replica _replica;
     private readonly ScopeFinder _scopes;
     private readonly ScopeFinder _noting;
     private string _command = "";
+    private long _second;
 
     public CrossingWatch(Replica replica, ScopeFinder scopes)
     {
@@ -31,6 +37,17 @@ internal sealed class CrossingWatch
             return;
         _command = spec.Name;
         _noting.Of(spec, arguments, session);
+    }
+
+    /// <summary>Counts a run of a script or function, and says whether its calls should be watched.</summary>
+    public bool Samples(object script)
+    {
+        if (_replica.ElapsedMs / 1000 is var second && second != _second)
+        {
+            _second = second;
+            _runsInSecond.Clear();
+        }
+        return ++CollectionsMarshal.GetValueRefOrAddDefault(_runsInSecond, script, out _) <= WatchedRunsPerSecond;
     }
 
     /// <summary>Looks at a call that a split cluster would refuse to a script.</summary>

@@ -97,10 +97,13 @@ internal sealed class Placement
     /// <summary>Why a script may not call a command; null if it may.</summary>
     public string? RefusalInScript(CommandSpec spec, RequestArguments arguments, ScriptScope script)
     {
+        if (!_groups.IsRouting && !script.IsWatched)
+            return null;
         var scope = Scopes.Of(spec, arguments, script.Session);
         if (scope.IsEmpty)
             return null;
-        if (!script.Slots.IsEmpty && script.Slots.With(scope) is { Slot: not SlotScope.Several, IsFenced: false })
+        var declared = script.Slots ??= Scopes.OfScript(script.Arguments, script.Database);
+        if (!declared.IsEmpty && declared.With(scope) is { Slot: not SlotScope.Several, IsFenced: false })
             return null;
         if (_groups.IsRouting)
             return Errors.OtherSlotInScript;

@@ -24,8 +24,11 @@ internal sealed class ScriptScope
     /// <summary>Whether that command is FCALL or FCALL_RO.</summary>
     public bool IsFunction { get; set; }
 
-    /// <summary>The keys that it may use while keys are on several groups.</summary>
-    public SlotScope Slots { get; set; }
+    /// <summary>The keys that it may use while keys are on several groups; null until a call is checked.</summary>
+    public SlotScope? Slots { get; set; }
+
+    /// <summary>Whether <see cref="CrossingWatch"/> has chosen this run.</summary>
+    public bool IsWatched { get; set; }
 
     /// <summary>Whether the script has called a write command.</summary>
     public bool HasWritten { get; set; }
@@ -38,6 +41,7 @@ internal sealed class ScriptScope
     {
         (Session, Database, _isReadOnly, AllowsOom) = (client, client.Database, isReadOnly, allowsOom);
         HasWritten = HasCrossed = false;
+        Slots = null;
     }
 
     /// <summary>Ends the run. A SELECT in the script does not outlast it.</summary>

@@ -26,6 +26,22 @@ public sealed class CrossingTests : IDisposable
     }
 
     [Fact]
+    public void A_busy_script_is_sampled_without_hiding_a_rare_one()
+    {
+        var client = _groups.Connect("n1");
+        client.Lines([.. Enumerable.Repeat("EVAL \"INCR busy:b\" 1 busy:a", 100)]);
+
+        client.Lines("EVAL \"INCR busy:b\" 1 late:a", "EVAL \"INCR rare:b\" 1 rare:a");
+        Prefixes().ShouldBe(["busy:", "rare:"]);
+        _groups.Run(1_000);
+        client.Lines("EVAL \"INCR busy:b\" 1 late:a");
+
+        Prefixes().ShouldBe(["busy:", "rare:", "late:"]);
+
+        IEnumerable<string> Prefixes() => _groups["n1"].Replica.Groups.Self.Crossings.Select(static c => c.Prefix);
+    }
+
+    [Fact]
     public void Many_prefixes_propose_their_database()
     {
         var client = _groups.Connect("n1");

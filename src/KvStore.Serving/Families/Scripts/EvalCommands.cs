@@ -101,7 +101,7 @@ internal static class EvalCommands
             isReadOnly || flags.HasFlag(ScriptFlags.NoWrites),
             flags.HasFlag(ScriptFlags.AllowOom));
         (scope.Arguments, scope.IsFunction) = (context.Arguments, function is not null);
-        scope.Slots = context.Placement.Scopes.OfScript(context.Arguments, context.Session.Database);
+        scope.IsWatched = context.Placement.Crossings.Samples((object?)function ?? script!);
         var call = new ScriptCall(context.Arguments, FirstKey, keys, caller);
         // A script in EXEC belongs to that transaction.
         var running = context.Running;
