@@ -28,7 +28,7 @@ internal static class SeriesTable
     private const string Seeks = "O(log N)";
     private const string Adds = "O(log N) a sample and rule. An earlier sample also reads its bucket for each rule.";
     private const string Reads = "O(log N + M), for M samples in the range.";
-    private const string Scans = "O(K + M), for K keys in the database and M samples that are read.";
+    private const string Scans = "O(S + M), for S series with the rarest required label and M samples that are read.";
 
     public static CommandSpec[] Commands { get; } =
     [

@@ -4,6 +4,7 @@ using System.Text;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Values;
 using KvStore.Commands.Views;
+using KvStore.Commands.Views.Modules;
 using KvStore.Commands.Views.Settings;
 using KvStore.Commands.Views.Statistics;
 using KvStore.Commands.Views.Types;
@@ -68,6 +69,8 @@ public ref struct CommandContext
     internal readonly EncodingLimits Encodings => Host.Encodings;
 
     internal readonly CheckedStreams CheckedStreams => Host.CheckedStreams;
+
+    internal readonly ModuleCaches Caches => Host.Caches;
 
     internal readonly TimeProvider Time => Host.Time;
 

@@ -1,5 +1,6 @@
 using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Views;
+using KvStore.Commands.Views.Modules;
 using KvStore.Commands.Views.Settings;
 using KvStore.Commands.Views.Statistics;
 using KvStore.Commands.Views.Types;
@@ -27,6 +28,8 @@ internal abstract class CommandHost
     public required EncodingLimits Encodings { get; init; }
 
     public required CheckedStreams CheckedStreams { get; init; }
+
+    public required ModuleCaches Caches { get; init; }
 
     /// <summary>The bounds on requests, which rise with the protocol.</summary>
     public required RequestLimits Limits { get; set; }

@@ -48,6 +48,7 @@ public sealed class CommandParts
             Lookups = Statistics.Counters,
             Encodings = new(),
             CheckedStreams = new(views.Replica.Changes),
+            Caches = new(views.Replica),
             Limits = limits,
         };
         Running = new(views.Replica.Scope, Host.CheckedStreams.Clear);

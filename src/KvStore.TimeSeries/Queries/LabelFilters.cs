@@ -30,6 +30,11 @@ internal sealed class LabelFilters
         HasMatcher |= isEqual && values is not [null];
     }
 
+    /// <summary>Lists of labels such that a matching series has a label of each list.</summary>
+    public IEnumerable<IEnumerable<(string Name, string Value)>> RequiredLabels() =>
+        _conditions.Where(static pair => pair.Value.Allowed?.Contains(null) == false)
+            .Select(static pair => pair.Value.Allowed!.Select(value => (pair.Key, value!)));
+
     public bool Matches(Labels labels)
     {
         var (test, present) = (++_tests, 0);

@@ -22,8 +22,9 @@ internal sealed class LabelQuery
         "WITHLABELS", "AGGREGATION", "LIMIT", "GROUPBY", "REDUCE", "FILTER", "FILTER_BY_VALUE", "FILTER_BY_TS", "COUNT",
     ];
 
-    private readonly LabelFilters _filters = new();
     private readonly List<string> _selected = [];
+
+    public LabelFilters Filters { get; } = new();
 
     /// <summary>True for TS.QUERYINDEX.</summary>
     public bool WantsKeysOnly { get; private set; }
@@ -81,8 +82,6 @@ internal sealed class LabelQuery
             ?? (group < 0 ? null : ReadGroup(in context, group));
     }
 
-    public bool Matches(Labels labels) => _filters.Matches(labels);
-
     /// <summary>The labels that the reply shows.</summary>
     public IReadOnlyCollection<(string Name, string? Value)> Shown(Labels labels) => WantsAllLabels
         ? labels.ConvertAll(static label => (label.Name, (string?)label.Value))
@@ -108,9 +107,9 @@ internal sealed class LabelQuery
             };
             if (values.Contains("", StringComparer.Ordinal))
                 return Prefix + "failed parsing labels";
-            _filters.Add(isEqual ? left : left[..^1], isEqual, values);
+            Filters.Add(isEqual ? left : left[..^1], isEqual, values);
         }
-        return _filters.HasMatcher ? null : Prefix + "please provide at least one matcher";
+        return Filters.HasMatcher ? null : Prefix + "please provide at least one matcher";
     }
 
     private string? ReadSelected(ref readonly CommandContext context)

@@ -3,7 +3,6 @@ using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Views;
-using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 using KvStore.TimeSeries.Rules;
 using KvStore.TimeSeries.Storage;
@@ -14,14 +13,12 @@ namespace KvStore.TimeSeries.Queries;
 internal sealed record Found(string Key, Labels Labels, CellList Cells);
 
 /// <summary>
-/// TS.QUERYINDEX, TS.MGET, TS.MRANGE and TS.MREVRANGE. They walk all keys of the database in slices, so no index has
-/// to follow replication, expiry and moves. With several groups, each replies to the client's node with what it found.
+/// TS.QUERYINDEX, TS.MGET, TS.MRANGE and TS.MREVRANGE. They check the keys that the <see cref="LabelCache"/>
+/// proposes, in slices. With several groups, each replies to the client's node with what it found.
 /// <code>part = array of { key, Labels, { time, value } }      three byte strings; numbers are little-endian</code>
 /// </summary>
 internal sealed class LabelSearch(LabelQuery query, SteppedRead read)
 {
-    private const int KeysPerStep = 64;
-
     /// <summary>A series in a reply, besides its key, labels and rows.</summary>
     private const int FoundBytes = 32;
 
@@ -32,7 +29,9 @@ internal sealed class LabelSearch(LabelQuery query, SteppedRead read)
     private const string Denied =
         "NOPERM TSDB: current user doesn't have read permission to one or more keys that match the specified filter";
 
-    // A scan may visit a key twice.
+    private static readonly Step[] Pause = [default];
+
+    // A key may be proposed twice.
     private readonly SortedDictionary<string, Found> _found = new(StringComparer.Ordinal);
     private long _gatheredBytes;
 
@@ -42,11 +41,14 @@ internal sealed class LabelSearch(LabelQuery query, SteppedRead read)
             return;
         var (keyspace, replica) = (context.Keyspace, context.Facts);
         var (mayRead, isPart) = (context.ReadableKeys(), context.IsPart);
+        var candidates = context.Caches.Get(static caches => new LabelCache(caches))
+            .Candidates(keyspace, query.Filters);
         SteppedRead.Start(ref context, read =>
         {
             var search = new LabelSearch(query, read);
             read.Hold(query.SizeBytes);
-            return search.Scan(keyspace, mayRead, series => new Compactions(series, replica).Latest())
+            return candidates
+                .SelectMany(key => key is null ? Pause : search.Check(new(keyspace, key), mayRead, replica))
                 .Concat(isPart ? search.WritePart() : search.Write());
         });
     }
@@ -81,33 +83,17 @@ internal sealed class LabelSearch(LabelQuery query, SteppedRead read)
         }
     }
 
-    private IEnumerable<Step> Scan(IKeyspace keyspace, Func<byte[], bool> mayRead, Func<Series, Sample> latestOf)
+    private IEnumerable<Step> Check(Series series, Func<byte[], bool> mayRead, ReplicaFacts replica)
     {
-        var (keys, cursor) = (new ModuleKeys([]), 0UL);
-        do
-        {
-            keys.All.Clear();
-            cursor = keyspace.Scan(cursor, KeysPerStep, ref keys);
-            foreach (var key in keys.All)
-            {
-                var series = new Series(keyspace, key);
-                if (series.Labels is not { Count: > 0 } labels || !query.Matches(labels))
-                    continue;
-                if (!mayRead(key))
-                {
-                    if (query.WantsKeysOnly)
-                        continue;
-                    yield return new(Denied);
-                }
-                var found = new Found(Encoding.Latin1.GetString(key), query.WantsKeysOnly ? [] : labels, new());
-                if (query.GroupBy is { } label && labels.ValueOf(label) is null)
-                    continue;
-                foreach (var step in Fill(found, CellsOf(series, query.WantsLatest ? latestOf(series) : Sample.None)))
-                    yield return step;
-            }
-            yield return default;
-        }
-        while (cursor != 0);
+        if (series.Labels is not { Count: > 0 } labels || !query.Filters.Matches(labels))
+            return Pause;
+        if (!mayRead(series.Key))
+            return query.WantsKeysOnly ? Pause : [new(Denied)];
+        if (query.GroupBy is { } label && labels.ValueOf(label) is null)
+            return Pause;
+        var found = new Found(Encoding.Latin1.GetString(series.Key), query.WantsKeysOnly ? [] : labels, new());
+        var latest = query.WantsLatest ? new Compactions(series, replica).Latest() : Sample.None;
+        return Fill(found, CellsOf(series, latest));
     }
 
     private IEnumerable<Sample> CellsOf(Series series, Sample latest) =>
@@ -168,16 +154,6 @@ internal sealed class LabelSearch(LabelQuery query, SteppedRead read)
             var found = new Found(key, Labels.Read(TakeBytes(ref values).Span), new());
             foreach (var step in Fill(found, CellsIn(TakeBytes(ref values))))
                 yield return step;
-        }
-    }
-
-    // Finding out the kind may expire members, which a visitor must not do.
-    private readonly record struct ModuleKeys(List<byte[]> All) : IKeyVisitor
-    {
-        public void Visit(ReadOnlySpan<byte> key, KeyType type)
-        {
-            if (type == KeyType.Module)
-                All.Add(key.ToArray());
         }
     }
 }

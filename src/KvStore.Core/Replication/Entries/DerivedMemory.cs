@@ -26,6 +26,9 @@ public sealed class DerivedMemory
     /// <summary>True if the indexes should start a batch now, because writers may soon have to wait.</summary>
     public bool IsPressing => _context.Settings.MemoryLimitBytes > 0 && _pendingBytes > SlackBytes / 2;
 
+    /// <summary>The size of the modules' caches. They are dropped when the data needs their room.</summary>
+    public long CacheBytes { get; set; }
+
     /// <summary>The measured size.</summary>
     internal long Bytes { get; private set; }
 
@@ -54,6 +57,14 @@ public sealed class DerivedMemory
         else if (pendingBytes < _pendingBytes)
             (_allowedBytes, _progressAtMs) = ((pendingBytes + _pendingBytes) / 2, _context.RunningMs);
         (Bytes, _pendingBytes) = (bytes, pendingBytes);
+    }
+
+    /// <summary>By how much the caches may grow within half of the free capacity; negative beyond it.</summary>
+    public long RoomForCaches(long keyspaceBytes)
+    {
+        if (_context.Settings.CapacityBytes == 0)
+            return long.MaxValue;
+        return ((_context.Settings.CapacityBytes - keyspaceBytes - Bytes) / 2) - CacheBytes;
     }
 
     /// <summary>Whether the machine has room for an index of some size to go on with its build.</summary>

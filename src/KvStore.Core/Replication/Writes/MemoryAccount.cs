@@ -48,6 +48,7 @@ public sealed class MemoryAccount
     private readonly ReplicaContext _context;
     private readonly Keyspace _keyspace;
     private readonly DiskCeiling _disk;
+    private readonly DerivedMemory _derived;
     private readonly MutationStream _stream;
     private readonly WriteScope _scope;
 
@@ -57,7 +58,7 @@ public sealed class MemoryAccount
     internal MemoryAccount(ReplicaContext context, Contents contents, MutationStream stream, WriteScope scope)
     {
         (_context, _stream, _scope) = (context, stream, scope);
-        (_keyspace, _disk) = (contents.Keyspace, contents.Ceiling.Disk);
+        (_keyspace, _disk, _derived) = (contents.Keyspace, contents.Ceiling.Disk, contents.Ceiling.Derived);
     }
 
     /// <summary>The memory for the running command; <see cref="long.MaxValue"/> if unknown.</summary>
@@ -89,6 +90,7 @@ public sealed class MemoryAccount
             var usableBytes = Math.Max(settings.MachineMemoryBytes - RuntimeBytes, settings.CapacityBytes);
             usableBytes -= _keyspace.Cold.HasColdValues ? ColdReadBytes : 0;
             usableBytes -= _stream.HasPeers ? settings.BacklogBytes : 0;
+            usableBytes -= _derived.CacheBytes;
             var leastBytes = (settings.MachineMemoryBytes / LeastRoomPart) - _scope.GrownBytes;
             // The holes that a large request has left in the arena are of no use to the heap.
             var dataBytes = Math.Max(_keyspace.MemoryBytes, _keyspace.Memory.Reserved);
