@@ -10,7 +10,7 @@ Part[] all =
     .. Throughput.Parts, .. Lifecycle.Parts, Growth.Part, .. Collections.Parts, Patterns.Part, Sharding.Part,
     Importing.Part, .. Footprint.Parts, .. Resting.Parts, Bitmaps.Part, HitRates.Part, Features.Part, Cliffs.Part,
     .. ThreeNodes.Parts, .. Searching.Parts, BloomFilters.Part, TimeSeries.Part,
-    .. Histories.Parts, Following.Part, ColdValues.Part,
+    .. Histories.Parts, Following.Part, ColdValues.Part, .. Replays.Parts,
 ];
 var names = new Argument<string[]>("PART")
 {
@@ -57,7 +57,8 @@ var root = new RootCommand(
       dotnet tool install --global garnet-server
       PATH=$PATH:~/peers/bin    # last, because Valkey's package also has a redis-server
     Valkey runs the JSON rows only if KV_JSON_MODULE is the path of valkey-json's libjson.so.
-    The rows of job queues need sidekiq, and Node.js with npm for BullMQ.
+    The rows of job queues need sidekiq, and Node.js with npm for BullMQ and the rate limiter.
+    `first-jobs` also measures the plain build, after `dotnet build -c Release`.
     `search` runs all search parts. Vectors need Debian's dataset-fashion-mnist, and Redis 8 as redis8-server.
     The text rows of search-lucene need Debian's dict-gcide.
     `cold` needs 40 GB on the disk of TMPDIR, and fio for the disk's own rate.

@@ -16,6 +16,7 @@ internal sealed record JobLoad(string Name, string Program, string[] Arguments) 
 {
     public const string BullMQ = "BullMQ jobs";
     public const string Sidekiq = "Sidekiq jobs";
+    public const string Limiter = "checks of rate-limiter-flexible";
 
     // Sidekiq 6's default, and enough jobs to keep so many workers busy.
     private const int Concurrency = 10;
@@ -28,14 +29,29 @@ internal sealed record JobLoad(string Name, string Program, string[] Arguments) 
 
     public int Requests { get; init; } = 10_000;
 
-    public bool IsInstalled =>
-        Launcher.IsInstalled(Program) && (Name != BullMQ || Directory.Exists($"{Modules}/node_modules/bullmq"));
+    /// <summary>The package that a script for Node.js needs; null for other programs.</summary>
+    private string? Package { get; init; }
 
-    public static JobLoad[] CreateAll() =>
-    [
-        new(BullMQ, "node", ["bench/jobs/bullmq.mjs"]),
-        new(Sidekiq, "sidekiq", ["--require", "./bench/jobs/sidekiq.rb", "--concurrency", $"{Concurrency}"]),
-    ];
+    private bool IsInstalled =>
+        Launcher.IsInstalled(Program) && (Package is null || Directory.Exists($"{Modules}/node_modules/{Package}"));
+
+    /// <summary>Creates the loads with these names. One whose library is missing is left out, and named.</summary>
+    public static IEnumerable<JobLoad> Installed(params string[] names)
+    {
+        JobLoad[] all =
+        [
+            new(BullMQ, "node", ["bench/jobs/bullmq.mjs"]) { Package = "bullmq" },
+            new(Sidekiq, "sidekiq", ["--require", "./bench/jobs/sidekiq.rb", "--concurrency", $"{Concurrency}"]),
+            new(Limiter, "node", ["bench/jobs/limiter.mjs"]) { Package = "rate-limiter-flexible" },
+        ];
+        foreach (var load in all.Where(load => names.Contains(load.Name, StringComparer.Ordinal)))
+        {
+            if (load.IsInstalled)
+                yield return load;
+            else
+                Console.Error.WriteLine($"{load.Name} are left out: the library is not installed");
+        }
+    }
 
     public ILoad WithRequests(int requests) => this with { Requests = requests };
 

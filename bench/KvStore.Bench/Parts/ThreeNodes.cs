@@ -91,7 +91,7 @@ internal static class ThreeNodes
                 AtFollower(OneClient),
                 AtFollower(OneClient with { Command = "get" }),
                 // A queue with one address ends up at the leader, which follows its clients.
-                .. Jobs().Take(1).Select(static jobs => jobs with { ToLeader = true }),
+                .. Jobs().Select(static jobs => jobs with { ToLeader = true }),
             ]);
     }
 
@@ -162,16 +162,8 @@ internal static class ThreeNodes
         ];
     }
 
-    private static IEnumerable<RoleLoad> Jobs()
-    {
-        foreach (var load in JobLoad.CreateAll())
-        {
-            if (load.IsInstalled)
-                yield return AtFollower(load);
-            else
-                Console.Error.WriteLine($"{load.Name} are left out: the library is not installed");
-        }
-    }
+    private static IEnumerable<RoleLoad> Jobs() =>
+        JobLoad.Installed(JobLoad.BullMQ, JobLoad.Sidekiq).Select(static load => AtFollower(load));
 
     private static async Task<List<Figure>> CompareAsync(
         Bench bench, string part, Contender[] contenders, RoleLoad[] loads, string rowPrefix = "")

@@ -6,12 +6,13 @@ using KvStore.Client;
 namespace KvStore.Bench.Parts;
 
 /// <summary>
-/// Fills a time series for its memory, and compares TS.ADD with XADD. If KV_TIMESERIES_MODULE names the file of
-/// RedisTimeSeries, Redis is measured too.
+/// Fills a time series for its memory, compares TS.ADD with XADD, and queries many series by their labels. If
+/// KV_TIMESERIES_MODULE names the file of RedisTimeSeries, Redis is measured too.
 /// </summary>
 internal static class TimeSeries
 {
     private const string Name = "series";
+    private const string ByLabels = "TS.MRANGE of 10 among 50,000 series";
     private const int Samples = 10_000_000;
     private const long StartMs = 1_700_000_000_000;
 
@@ -34,6 +35,8 @@ internal static class TimeSeries
             foreach (var contender in Redis.Prepend(Contender.KvStore("KvStore")))
                 figures.Add(await FillAsync(bench, row, contender, valueOf));
         }
+        if (bench.Wants(ByLabels))
+            figures.AddRange(await QueryAsync(bench with { Pacing = Pacing.Brief }));
         if (!bench.Wants("additions"))
             return figures;
         await using var running = new RunningServers();
@@ -49,6 +52,29 @@ internal static class TimeSeries
                 : $"TS.ADD k {time += 1_000} {random.Next(100)}",
             bench.Scaled(Samples / 10))
         { ReplyMark = server == "XADD" ? '$' : ':' };
+    }
+
+    // A thousand metrics of 50 hosts, in five racks.
+    private static async Task<List<Figure>> QueryAsync(Bench bench)
+    {
+        const int metrics = 1000;
+        const int hosts = 50;
+        await using var running = new RunningServers();
+        var servers = await running.StartAsync(
+            bench.Launcher, bench.Admit([.. Redis, Contender.KvStore("KvStore", 1, Replays.NoSpin)]));
+        using var series = new Pipe(
+            bench.Launcher,
+            from metric in Enumerable.Range(0, metrics)
+            from host in Enumerable.Range(0, hosts)
+            select $"TS.ADD m{metric}:h{host} {StartMs} 1 LABELS __name__ m{metric} host h{host} rack {host % 5} dc a");
+        foreach (var server in servers)
+            await series.SendAsync(server);
+        KvValue[][] queries =
+        [
+            .. Enumerable.Range(0, metrics).Select(static metric =>
+                (KvValue[])["TS.MRANGE", "-", "+", "WITHLABELS", "FILTER", $"__name__=m{metric}", "rack=2"]),
+        ];
+        return await bench.CompareRunningAsync(Name, servers, (ByLabels, _ => new QueryLoad(ByLabels, queries, 1000)));
     }
 
     private static async Task<Figure> FillAsync(
