@@ -1,4 +1,3 @@
-using Google.Protobuf;
 using KvStore.Engine.Wire;
 
 namespace KvStore.Engine.Transport;
@@ -31,10 +30,6 @@ internal static class PduChannel
         return Field(payload, 3) is [_] direct ? direct : Field(Field(Field(payload, 1), 1), 3);
     }
 
-    // Empty where the message has no such field.
-    private static ReadOnlySpan<byte> Field(ReadOnlySpan<byte> message, int number)
-    {
-        new ProtobufFields(message).TryFind(number, WireFormat.WireType.LengthDelimited, out var field);
-        return field;
-    }
+    private static ReadOnlySpan<byte> Field(ReadOnlySpan<byte> message, int number) =>
+        ProtobufFields.Find(message, number);
 }

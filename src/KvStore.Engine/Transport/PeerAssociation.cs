@@ -31,6 +31,9 @@ internal sealed class PeerAssociation(
     /// <summary>The time since the peer's last PDU.</summary>
     public TimeSpan Silence => TimeProvider.System.GetElapsedTime(Volatile.Read(ref _receivedAt));
 
+    /// <summary>Reads the store's messages on the data connection of an inbound association.</summary>
+    public StoreEnvelopes? Envelopes { get; init; }
+
     /// <summary>Never asks Akka to retry, since its writer would buffer without a bound meanwhile.</summary>
     public override bool Write(ByteString payload)
     {
@@ -76,14 +79,14 @@ internal sealed class PeerAssociation(
         await Task.WhenAny(
             ControlLoop.WaitAsync(Answered, _abort.Token), ControlLoop.WaitAsync(_closing.Task, _abort.Token));
         if (Answered.IsCompleted)
-            await ReceiveAsync(data);
+            await ReceiveAsync(data, Envelopes);
         await ControlLoop.WaitAsync(Ended, context.Settings.FlushOnClose, CancellationToken.None);
     }
 
     /// <summary>Runs the association until either end closes it.</summary>
     public async Task RunAsync()
     {
-        var controlReceived = ReceiveAsync(control);
+        var controlReceived = ReceiveAsync(control, envelopes: null);
         await ControlLoop.WaitAsync(_closing.Task, CancellationToken.None);
         PeerConnection[] connections;
         lock (_gate)
@@ -111,7 +114,7 @@ internal sealed class PeerAssociation(
         (await ReadHandlerSource.Task).Notify(new Disassociated(DisassociateInfo.Unknown));
     }
 
-    private async Task ReceiveAsync(PeerConnection connection)
+    private async Task ReceiveAsync(PeerConnection connection, StoreEnvelopes? envelopes)
     {
         await ControlLoop.WaitAsync(ReadHandlerSource.Task, context.Settings.HandshakeTimeout, _abort.Token);
         // Akka may give an association up before it takes it over.
@@ -119,21 +122,26 @@ internal sealed class PeerAssociation(
         {
             var listener = await ReadHandlerSource.Task;
             var received = connection.ReceiveAsync(
-                RemoteAddress, context.MaxMessageBytes + WrapperBytes, pdu => Deliver(pdu, listener), _abort.Token);
+                RemoteAddress,
+                context.MaxMessageBytes + WrapperBytes,
+                pdu => Deliver(pdu, listener, envelopes),
+                _abort.Token);
             await ControlLoop.WaitAsync(received, CancellationToken.None);
         }
         Close();
     }
 
-    private void Deliver(ReadOnlySpan<byte> bytes, IHandleEventListener listener)
+    private void Deliver(ReadOnlySpan<byte> bytes, IHandleEventListener listener, StoreEnvelopes? envelopes)
     {
+        Volatile.Write(ref _receivedAt, TimeProvider.System.GetTimestamp());
+        if (envelopes?.TryDeliver(bytes) == true)
+            return;
         if (context.IsUntrustedMode)
             PduSequence.RequireInRange(bytes);
         // ByteString.CopyFrom would clear the array first.
         var copy = GC.AllocateUninitializedArray<byte>(bytes.Length);
         bytes.CopyTo(copy);
         var pdu = UnsafeByteOperations.UnsafeWrap(copy);
-        Volatile.Write(ref _receivedAt, TimeProvider.System.GetTimestamp());
         var isFirst = !Answered.IsCompleted;
         if (isFirst && isInbound)
             AssociatePdu.RequireOrigin(pdu, RemoteAddress);

@@ -23,6 +23,7 @@ internal sealed class PeerEndpoint : Setup, IDisposable
     private readonly Dictionary<Address, PeerAssociation> _outbound = [];
     private TaskCompletionSource<IAssociationEventListener> _akka = NewAkkaSource();
     private bool _isAttached;
+    private volatile ExtendedActorSystem? _system;
 
     /// <summary>Binds the port, and starts to accept connections.</summary>
     /// <exception cref="System.Net.Sockets.SocketException">The host or port can't be bound.</exception>
@@ -62,14 +63,15 @@ internal sealed class PeerEndpoint : Setup, IDisposable
     public Action<Address>? OnStopped { get; set; }
 
     /// <summary>Gives the endpoint to the next actor system, even if the previous one has not detached.</summary>
+    /// <param name="system">Gets the store's messages at once; null to leave them to Akka.Remote.</param>
     /// <returns>Where that system registers for inbound associations. It names the system in other calls.</returns>
-    public TaskCompletionSource<IAssociationEventListener> Attach()
+    public TaskCompletionSource<IAssociationEventListener> Attach(ExtendedActorSystem? system = null)
     {
         lock (_gate)
         {
             if (_isAttached)
                 _ = DetachAsync(_akka);
-            _isAttached = true;
+            (_isAttached, _system) = (true, system);
             return _akka;
         }
     }
@@ -106,7 +108,7 @@ internal sealed class PeerEndpoint : Setup, IDisposable
             // Akka stops waiting for a slow shutdown, which may then come after the next system has attached.
             if (akka != _akka)
                 return Task.CompletedTask;
-            (_akka, _isAttached) = (NewAkkaSource(), false);
+            (_akka, _isAttached, _system) = (NewAkkaSource(), false, null);
             foreach (var association in _running)
                 association.Close();
             return Task.WhenAll(_running.Select(static association => association.Ended));
@@ -164,7 +166,10 @@ internal sealed class PeerEndpoint : Setup, IDisposable
         var listener = await ControlLoop.ResultAsync(akka.Task, call.Deadline);
         var caller = call.Hello.Sender;
         var remote = caller.Address.WithProtocol(TransportAddress.Protocol);
-        var association = new PeerAssociation(TransportAddress, remote, call.Connection, Context, isInbound: true);
+        var association = new PeerAssociation(TransportAddress, remote, call.Connection, Context, isInbound: true)
+        {
+            Envelopes = _system is { } system ? new(system) : null,
+        };
         // Before the Accept, after which the caller opens the data connection.
         lock (_gate)
         {

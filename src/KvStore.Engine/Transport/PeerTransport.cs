@@ -24,7 +24,7 @@ public sealed class PeerTransport : Akka.Remote.Transport.Transport
         var shared = system.Settings.Setup.Get<PeerEndpoint>();
         _ownsEndpoint = !shared.HasValue;
         _endpoint = shared.HasValue ? shared.Value : Open(system.Settings.Config, system);
-        _listener = _endpoint.Attach();
+        _listener = _endpoint.Attach((ExtendedActorSystem)system);
         SchemeIdentifier = _endpoint.TransportAddress.Protocol;
         MaximumPayloadBytes = _endpoint.Context.MaxMessageBytes;
     }
