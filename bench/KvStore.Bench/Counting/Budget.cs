@@ -94,12 +94,15 @@ internal sealed class Budget(Launcher launcher, string host)
         var leader = await RoleLoad.AwaitLeaderAsync(nodes);
         using var forwarding = new Connection(nodes.First(node => node != leader).Port);
         using var committing = new Connection(leader.Port);
+        using var writing = new Connection(leader.Port);
         new Exchange("setting the level", committing, "CONSISTENCY linearizable", Commands: 1).Run();
         await CountBytesAndCallsAsync(
             [.. nodes.Select(static node => node.Processes[0])],
             [
                 new("INCR through a follower, three nodes", forwarding, "INCR count", Commands: 1),
                 new("linearizable SET, three nodes", committing, "SET key BYTES", Commands: 1),
+                new("SET, three nodes", writing, "SET small BYTES", Commands: 1),
+                new("SET of 100 KB, three nodes", writing, "SET large BYTES", Commands: 1, ValueBytes: 102_400),
             ]);
         if (await RoleLoad.AwaitLeaderAsync(nodes) != leader)
             throw new InvalidOperationException("The leader changed during the count: is the machine overloaded?");

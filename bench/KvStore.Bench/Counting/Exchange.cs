@@ -8,7 +8,8 @@ namespace KvStore.Bench.Counting;
 /// <param name="Client">Sends it.</param>
 /// <param name="Command">The text of a <see cref="Template"/>.</param>
 /// <param name="Commands">The size of the batch.</param>
-internal sealed record Exchange(string Row, Connection Client, string Command, int Commands)
+/// <param name="ValueBytes">The size of the template's values.</param>
+internal sealed record Exchange(string Row, Connection Client, string Command, int Commands, int ValueBytes = 64)
 {
     // Longer than a node holds back a batch of mutations, and much shorter than its tick.
     private static readonly TimeSpan QuietTime = TimeSpan.FromMilliseconds(4);
@@ -16,7 +17,7 @@ internal sealed record Exchange(string Row, Connection Client, string Command, i
     private readonly byte[] _requests =
     [
         .. Enumerable.Range(0, Commands)
-            .SelectMany(i => new Template(Command, size: 64).Encode(i, 1, default).Bytes.ToArray()),
+            .SelectMany(i => new Template(Command, ValueBytes).Encode(i, 1, default).Bytes.ToArray()),
     ];
 
     public void Run()

@@ -69,6 +69,8 @@ internal sealed class RejoiningRuntime : INodeRuntime
 
     public bool HasDowningRule => _downing is not null;
 
+    public bool HasDirectFrames => _endpoint is not null;
+
     public RemotingStatistics? Statistics => _endpoint?.Context.Statistics(_logged.TooLarge, _logged.Undeliverable);
 
     public IReadOnlyList<PeerStatistics>? Peers => _endpoint?.Context.Peers.Statistics();

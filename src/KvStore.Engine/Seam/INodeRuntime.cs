@@ -53,6 +53,9 @@ public interface INodeRuntime
     /// <param name="encode">Turns it into bytes.</param>
     bool TrySendDirect(Address member, object message, Func<object, byte[]> encode) => false;
 
+    /// <summary>Whether the transport has frames for such messages.</summary>
+    bool HasDirectFrames => false;
+
     /// <summary>Has the store get such messages of other members, without a sender.</summary>
     /// <param name="decode">Turns bytes into a message, or throws <see cref="FormatException"/>.</param>
     void ReceiveDirect(Func<byte[], object> decode)

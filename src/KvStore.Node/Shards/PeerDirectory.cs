@@ -14,6 +14,9 @@ namespace KvStore.Node.Shards;
 /// </summary>
 internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replica replica)
 {
+    /// <summary>Above this size, the copies that Akka.Remote makes for each peer are its main cost.</summary>
+    private const int MaxMediatedBytes = 32 * 1024;
+
     private readonly Dictionary<UniqueAddress, Entry> _members = [];
     private readonly Dictionary<IncarnationId, IActorRef> _stores = [];
 
@@ -164,17 +167,23 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
             Large.Send(message, (store.Path.Address, store));
     }
 
-    /// <summary>Publishes to this group. The mediator cannot pace a message for each receiver.</summary>
+    /// <summary>Publishes to this group. The mediator would copy a large message often, and cannot pace it.</summary>
     public void Publish(string topic, PeerMessage message)
     {
         var sizeBytes = PeerCodec.SizeOf(message);
-        if (!Large.MustQueue(message, sizeBytes))
+        if (Large.MustQueue(message, sizeBytes))
         {
-            replica.Health.SentBytes += sizeBytes;
+            Broadcast(message);
+            link.PublishLocally(topic, message);
+            return;
+        }
+        replica.Health.SentBytes += sizeBytes;
+        if (sizeBytes <= MaxMediatedBytes || !MayPublishInFrames(message))
+        {
             link.Publish(topic, message, sizeBytes);
             return;
         }
-        Broadcast(message);
+        link.SendInFrames(message, _inGroup);
         link.PublishLocally(topic, message);
     }
 
@@ -202,6 +211,9 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
             $"{member.Address.Host}:{member.Address.Port}",
             member.Status.ToString().ToLowerInvariant(),
             _members[member.UniqueAddress].IsReachable))];
+
+    private bool MayPublishInFrames(PeerMessage message) => link.HasDirectFrames && _inGroup.Length > 0
+        && PeerCodec.IsDirectPublication(message) && replica.Upgrades.Active >= ProtocolVersion.SafeTogether;
 
     private void Remove(Member member)
     {

@@ -47,6 +47,9 @@ public static class PeerCodec
     /// <summary>Whether a client waits for each such message, so that an envelope would cost too much.</summary>
     public static bool IsDirect(PeerMessage message) => message is LinkMessage or CopyMessage;
 
+    /// <summary>Whether a large message of this kind is published without an envelope, to avoid copies.</summary>
+    public static bool IsDirectPublication(PeerMessage message) => message is Mutations or NamedMutations;
+
     /// <summary>Encodes such a message for a frame without an envelope: its manifest, then its bytes.</summary>
     /// <exception cref="ArgumentException">No peer message.</exception>
     public static byte[] EncodeDirect(object message)
@@ -60,11 +63,13 @@ public static class PeerCodec
     }
 
     /// <summary>Decodes the bytes of <see cref="EncodeDirect"/>, which must not be changed afterwards.</summary>
+    /// <param name="bytes">The content of the frame.</param>
+    /// <param name="clockLimit">As for <see cref="Decode"/>.</param>
     /// <exception cref="FormatException">The bytes are no message that may be direct.</exception>
-    public static PeerMessage DecodeDirect(byte[] bytes)
+    public static PeerMessage DecodeDirect(byte[] bytes, ulong clockLimit = HybridClock.Limit)
     {
-        var message = bytes is [var letter, ..] ? Read(bytes.AsMemory(1), Manifests[letter], HybridClock.Limit) : null;
-        return message is not null && IsDirect(message)
+        var message = bytes is [var letter, ..] ? Read(bytes.AsMemory(1), Manifests[letter], clockLimit) : null;
+        return message is not null && (IsDirect(message) || IsDirectPublication(message))
             ? message
             : throw new FormatException("A direct frame has a message that needs an envelope.");
     }

@@ -44,6 +44,25 @@ public sealed partial class StoreActorTests : NodeSpec
     }
 
     [Fact]
+    public async Task A_large_write_reaches_the_subscribers_of_each_node_once_and_in_order()
+    {
+        await using var a = await StartNodeAsync("kv.node.name = a");
+        await using var b = await StartNodeAsync("kv.node.name = b", join: a);
+        TestProbe[] topics = [await SubscribeToMutationsAsync(a), await SubscribeToMutationsAsync(b)];
+        await AwaitSubscriptionsKnownAsync(of: b, at: a);
+        await AwaitReplyContainingAsync(a, "INFO all\n", $"protocol_active:{ProtocolVersion.Newest}");
+
+        (await a.TalkAsync($"SET key:1 {new string('x', 50_000)}\n")).ShouldBe("OK\n");
+        foreach (var topic in topics)
+            KeysOf(await topic.ExpectMsgAsync<Mutations>()).ShouldBe(["key:1"]);
+        (await a.TalkAsync("SET key:2 x\n")).ShouldBe("OK\n");
+
+        foreach (var topic in topics)
+            KeysOf(await topic.ExpectMsgAsync<Mutations>()).ShouldBe(["key:2"]);
+        await AwaitReplyAsync(b, "CONSISTENCY one\nSTRLEN key:1\n", "OK\n50000\n");
+    }
+
+    [Fact]
     public async Task A_batch_that_yields_gets_further_slices_until_all_its_commands_have_run()
     {
         await using var node = await StartNodeAsync();

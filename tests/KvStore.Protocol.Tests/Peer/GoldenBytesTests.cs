@@ -41,12 +41,12 @@ public sealed class GoldenBytesTests
     }
 
     [Fact]
-    public void A_direct_frame_is_the_manifest_and_the_bytes_of_a_message_of_a_link()
+    public void A_direct_frame_is_the_manifest_and_the_bytes_of_a_message_that_may_have_one()
     {
         foreach (var message in PeerCodecTests.Samples)
         {
             byte[] frame = [(byte)PeerCodec.Manifest(message)[0], .. PeerCodec.Encode(message)];
-            if (message is not (LinkMessage or CopyMessage))
+            if (message is not (LinkMessage or CopyMessage or Mutations or NamedMutations))
             {
                 Should.Throw<FormatException>(() => PeerCodec.DecodeDirect(frame));
                 continue;
