@@ -35,6 +35,7 @@ internal static class Replays
     private static async Task<List<Figure>> CompareAsync(Bench bench)
     {
         bench = bench with { Pacing = Pacing.Brief with { MaxWarmUpSeconds = 15 } };
+        bench.Notes.Add("Compare the CPU time. The rates include the waits of blocking commands that find nothing.");
         var rows = new List<(string Row, Func<string, ILoad> LoadOf)>();
         foreach (var library in JobLoad.Installed(JobLoad.BullMQ, JobLoad.Sidekiq, JobLoad.Limiter))
         {
