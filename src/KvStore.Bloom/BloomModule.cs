@@ -2,6 +2,7 @@ using KvStore.Commands.Execution;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Modules;
 using KvStore.Core.Replication.Messages;
+using KvStore.Protocol.Resp;
 
 namespace KvStore.Bloom;
 
@@ -29,4 +30,7 @@ internal sealed class BloomModule() : TypeModule(BloomMembers.Kind, "MBbloom--")
 
     public override bool IsValid(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value) =>
         BloomMembers.IsValid(name, value);
+
+    /// <summary>Its bits come from another hash, and the items are not known.</summary>
+    protected override bool TryDumpAsRedis(IKeyspace keyspace, ReadOnlySpan<byte> key, ReplyWriter reply) => false;
 }

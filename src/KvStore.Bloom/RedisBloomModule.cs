@@ -36,11 +36,11 @@ internal sealed class RedisBloomModule() : TypeModule(MemberKind, Own.TypeName)
         : name is [MemberKind, ..] and { Length: BloomMembers.BlockNameBytes }
             && value.Length is > 0 and <= RedisLayer.BlockBytes;
 
-    public override void Dump(ICollections collections, ReadOnlySpan<byte> key, ReplyWriter reply)
+    protected override bool TryDumpAsRedis(IKeyspace keyspace, ReadOnlySpan<byte> key, ReplyWriter reply)
     {
-        if (!collections.TryGet(key, [MemberKind], out var header)
-            || !RedisDump.TryWrite(new(header.Value), collections.Members(key), TypeName, reply))
-            base.Dump(collections, key, reply);
+        var collections = keyspace.Collections(Type);
+        return collections.TryGet(key, [MemberKind], out var header)
+            && RedisDump.TryWrite(new(header.Value), collections.Members(key), TypeName, reply);
     }
 
     protected override DumpedMembers? ReadRedisDump(ulong moduleId, ref ByteCursor input, DumpBudget budget) =>

@@ -4,6 +4,8 @@ using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Modules;
 using KvStore.Commands.Views.Types;
+using KvStore.Protocol.Resp;
+using KvStore.TimeSeries.Dumps;
 using KvStore.TimeSeries.Rules;
 using KvStore.TimeSeries.Storage;
 
@@ -35,6 +37,28 @@ internal sealed class SeriesModule() : TypeModule(SeriesMembers.Kind, RedisName)
     public override void OnRenamed(
         ReadOnlySpan<byte> oldKey, ReadOnlySpan<byte> key, ref readonly CommandContext context) =>
         Compactions.Of(new(context.Keyspace, key.ToArray()), in context).OnRenamed(oldKey);
+
+    public override bool HasReferences => true;
+
+    public override bool IsReference(ReadOnlySpan<byte> name) => SeriesMembers.NamesReference(name);
+
+    public override bool TryAddReferences(
+        List<(byte[] Name, byte[] Value)> members, Func<string, List<string>> wordsOf) =>
+        DescribedRules.TryAdd(members, wordsOf);
+
+    public override (string Module, int Version)? OldestReaderOf(ulong moduleId) =>
+        ("timeseries", (moduleId - ModuleDump.IdOf(RedisName, 0)) switch
+        {
+            RedisDumpWriter.NaNVersion => 8_06_00,
+            RedisDumpWriter.IgnoringVersion => 1_12_00,
+            _ => 1_08_00,
+        });
+
+    protected override bool TryDumpAsRedis(IKeyspace keyspace, ReadOnlySpan<byte> key, ReplyWriter reply)
+    {
+        new RedisDumpWriter(new(keyspace, key.ToArray()), reply).Write();
+        return true;
+    }
 
     protected override DumpedMembers? ReadRedisDump(ulong moduleId, ref ByteCursor input, DumpBudget budget) =>
         moduleId - ModuleDump.IdOf(RedisName, 0) is var version and >= RedisDump.OldestVersion

@@ -38,7 +38,7 @@ internal static class RdbConcerns
         "resolve that, and run BGSAVE");
 
     public static Concern Incomplete(string path, string gap) =>
-        new(Check, $"{path} {gap}", "kv backup copies everything, and kv export --format rdb all that Redis can load")
+        new(Check, $"{path} {gap}", "before going back to Redis, see docs/reference/rdb-file.md#contents")
         {
             IsAdvice = true,
         };

@@ -32,7 +32,7 @@ internal sealed class RdbExport(NodeConnection connection, Stream file, RdbOptio
             if (_modules > 0)
                 yield return $"{_modules} values of modules were left out; use --with-modules if the server has them";
             if (_own > 0)
-                yield return $"{_own} values of modules were left out, because no other server can read their layout";
+                yield return $"{_own} values of modules have a layout that only KvStore reads; Redis skips them";
             if (_writer.LostDeadlines is > 0 and var fields)
                 yield return $"{fields} hash fields lost their deadlines; use --for redis-7.4 or --for valkey-9";
         }
@@ -74,11 +74,6 @@ internal sealed class RdbExport(NodeConnection connection, Stream file, RdbOptio
         // PEXPIRETIME answers -2 for a key that has gone since the scan.
         if (dump.Kind == ReplyKind.Null || key.ExpiresAtMs == -2)
             return;
-        if (ModuleDump.IsOwn(dump.Bytes.Span))
-        {
-            _own++;
-            return;
-        }
         if (ModuleValues.IsPayload(dump.Bytes.Span) && !options.HasModules)
         {
             _modules++;
@@ -89,6 +84,7 @@ internal sealed class RdbExport(NodeConnection connection, Stream file, RdbOptio
             _documents++;
             return;
         }
+        _own += ModuleDump.IsOwn(dump.Bytes.Span) ? 1 : 0;
         _writer.WriteKey(key, dump.Bytes.Span);
         Keys++;
     }

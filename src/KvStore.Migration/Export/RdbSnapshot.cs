@@ -2,6 +2,7 @@ using KvStore.Backup.Redis;
 using KvStore.Commands;
 using KvStore.Commands.Views.Modules;
 using KvStore.Core.Storage;
+using KvStore.Migration.Import.Writing;
 using KvStore.Protocol.Resp;
 using KvStore.Serving.Views;
 
@@ -10,8 +11,11 @@ namespace KvStore.Migration.Export;
 /// <summary>Writes a copy of one moment as an RDB file, in the oldest format that has all of its data.</summary>
 internal sealed class RdbSnapshot(ExactSnapshot snapshot, Stream output, bool isForValkey)
 {
+    private const int MaxNamedKeys = 5;
+
     private readonly ReplyBuffer _dump = new(Array.MaxLength);
-    private string? _ownLayout;
+    private readonly List<string> _ownNames = [];
+    private long _ownCount;
 
     /// <summary>Writes the file. Returns why Redis would not get all data from it; otherwise null.</summary>
     public string? Write(CancellationToken cancellation)
@@ -37,9 +41,18 @@ internal sealed class RdbSnapshot(ExactSnapshot snapshot, Stream output, bool is
                 writer.WriteKey(key, Dump(view, name, type));
         }
         writer.Complete();
-        return _ownLayout is not null ? $"has {_ownLayout} in KvStore's layout, so only KvStore can load it"
-            : snapshot.HasIndexes ? "lacks the search indexes"
-            : null;
+        var shortfalls = string.Join(", and ", Shortfalls());
+        return shortfalls.Length > 0 ? shortfalls : null;
+    }
+
+    private IEnumerable<string> Shortfalls()
+    {
+        if (snapshot.HasIndexes)
+            yield return "lacks the search indexes";
+        if (_ownCount == 0)
+            yield break;
+        var others = _ownCount > _ownNames.Count ? $" and {_ownCount - _ownNames.Count} more" : "";
+        yield return $"has values in KvStore's own layout, which Redis skips: {string.Join(", ", _ownNames)}{others}";
     }
 
     private ReadOnlySpan<byte> Dump(DatabaseView view, byte[] key, KeyType type)
@@ -48,10 +61,10 @@ internal sealed class RdbSnapshot(ExactSnapshot snapshot, Stream output, bool is
         var reply = new ReplyWriter(_dump);
         reply.Begin(ReplyFormat.Resp2);
         var collection = StoreCommands.Table.Types.OfKey(view, key, type);
-        collection.Dump(view.Collections(type), key, reply);
+        collection.Dump(view, key, reply);
         var payload = _dump.Written[(_dump.Written.IndexOf((byte)'\n') + 1)..^"\r\n".Length];
-        if (collection is ModuleValueType module && ModuleDump.IsOwn(payload))
-            _ownLayout ??= module.View.Titles;
+        if (collection is ModuleValueType module && ModuleDump.IsOwn(payload) && ++_ownCount <= MaxNamedKeys)
+            _ownNames.Add($"the {module.View.Title} {ImportReport.Show(key)} in database {view.Database}");
         return payload;
     }
 }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using KvStore.Commands.Values.Rdb;
+using KvStore.Commands.Views.Modules;
 using KvStore.DataTypes.Hashes;
 using KvStore.DataTypes.Streams;
 using KvStore.Migration.Errors;
@@ -22,7 +23,7 @@ internal enum RdbDialect
 /// <summary>
 /// Writes an RDB file from the payloads of DUMP, which have the same encoding of values.
 /// <code>
-/// file = header, { FE database, { [ FC expiry (8 bytes) ] type key value } }, { F5 library }, FF, CRC-64
+/// file = header, { FE database, { [ FC expiry (8 bytes) ] type key value | OwnValue } }, { F5 library }, FF, CRC
 /// </code>
 /// </summary>
 internal sealed class RdbWriter
@@ -73,6 +74,11 @@ internal sealed class RdbWriter
 
     public void WriteKey(ExportedKey key, ReadOnlySpan<byte> payload)
     {
+        if (ModuleDump.IsOwn(payload))
+        {
+            OwnValue.Write(_buffer, key, payload);
+            return;
+        }
         // Only a server other than KvStore dumps encodings that the file's header does not allow.
         if (payload[0] != RedisExpiringHash && DumpPayload.VersionOf(payload) is > PortableVersion and var version)
             throw new FailedException($"the server dumps RDB version {version}; copy it with redis-cli --rdb");

@@ -45,6 +45,17 @@ internal sealed class RedisDump(byte kind, DumpBudget budget)
             _members.Add((SketchMembers.NameOf(kind, part, id), value.ToArray()));
     }
 
+    /// <summary>Reads the string of the cells, which must have this length. Its zeros are never expanded.</summary>
+    public void AddCells(scoped ref ByteCursor input, long bytes)
+    {
+        List<(byte[] Name, byte[] Value)> blocks = [];
+        var reader = new BlockReader(
+            bytes, SketchMembers.BlockBytes, block => SketchMembers.NameOf(kind, Part.Cells, block), blocks, budget);
+        if (bytes <= 0 || !Expect(ref input, StringTag) || !reader.TryRead(ref input))
+            input.Fail();
+        _members.AddRange(blocks.Select(static block => (block.Name, block.Value.AsSpan().TrimEnd((byte)0).ToArray())));
+    }
+
     public void AddBlocks(Part part, ReadOnlySpan<byte> cells)
     {
         for (var id = 0; !cells.IsEmpty; id++)

@@ -86,6 +86,9 @@ internal sealed class SketchMembers
     /// <exception cref="WriteTooLongException">The command would keep other clients waiting for too long.</exception>
     public void Spend(long steps) => WorkLimit.Check(_steps += steps);
 
+    /// <summary>Charges the command for memory that it holds.</summary>
+    public void Charge(long bytes) => _keyspace.Account.Charge(bytes);
+
     public bool TryRead(Part part, long id, out ReadOnlySpan<byte> value)
     {
         Spend(1);

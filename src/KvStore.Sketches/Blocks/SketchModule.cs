@@ -4,6 +4,7 @@ using KvStore.Commands.Views;
 using KvStore.Commands.Views.Modules;
 using KvStore.Commands.Views.Types;
 using KvStore.Core.Replication.Messages;
+using KvStore.Protocol.Resp;
 using static KvStore.Commands.Execution.CommandFlags;
 
 namespace KvStore.Sketches.Blocks;
@@ -27,6 +28,9 @@ internal abstract class SketchModule<THeader>(byte kind, string typeName, string
 
     private const int MaxHeaderBytes = 64;
 
+    /// <summary>The payload as it grows, and the reply.</summary>
+    private const int DumpCopies = 3;
+
     public override KeyEvent MemberWritten => new(KeyspaceEventClasses.Modules, $"{group}.{written}");
 
     public override IEnumerable<(string Command, CommandEvents Events)> Events =>
@@ -49,6 +53,29 @@ internal abstract class SketchModule<THeader>(byte kind, string typeName, string
         var header = Read(dump, ref input);
         return dump.Finish(ref input, header);
     }
+
+    protected sealed override bool TryDumpAsRedis(IKeyspace keyspace, ReadOnlySpan<byte> key, ReplyWriter reply)
+    {
+        var members = new SketchMembers(keyspace, key, Kind);
+        if (members.Header<THeader>() is not { } header || CellBytesOf(header) > DumpedCells.MaxBytes)
+            return false;
+        var cells = new DumpedCells(keyspace.Collections(Type).Members(key), Kind, CellBytesOf(header));
+        // The zeros of a sparse sketch take room here, and none in the keyspace.
+        var sizeBytes = cells.SizeBytes;
+        reply.ThrowIfTooLong(sizeBytes);
+        keyspace.Account.Charge(DumpCopies * sizeBytes);
+        var fields = ModuleFields.Begin(TypeName, version: 0);
+        if (!TryWrite(fields, members, header, cells))
+            return false;
+        reply.Bulk(fields.Seal());
+        return true;
+    }
+
+    /// <summary>The length of the string in which Redis saves the cells; 0 if it has none.</summary>
+    protected virtual long CellBytesOf(THeader header) => 0;
+
+    /// <summary>Writes the fields that <see cref="Read"/> reads. False if Redis could not load them.</summary>
+    protected abstract bool TryWrite(ModuleFields fields, SketchMembers members, THeader header, DumpedCells cells);
 
     /// <summary>Adds the blocks of Redis's value to <paramref name="dump"/>. An invalid header refuses it.</summary>
     protected abstract THeader Read(RedisDump dump, ref ByteCursor input);

@@ -1,7 +1,7 @@
 using System.Buffers;
 using KvStore.Commands.Values.Rdb;
 
-namespace KvStore.Sketches.Cuckoo;
+namespace KvStore.Sketches.Blocks;
 
 /// <summary>
 /// Writes a string from pieces and the runs of zeros between them, without building it first. Each method returns the

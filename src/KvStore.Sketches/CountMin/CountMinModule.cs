@@ -36,7 +36,17 @@ internal sealed class CountMinModule()
     {
         var grid = new Grid(RedisDump.Integer(ref input), RedisDump.Integer(ref input));
         var count = long.CreateSaturating((ulong)RedisDump.Integer(ref input));
-        dump.AddBlocks(Part.Cells, dump.Text(ref input, grid.Cells * sizeof(uint)));
+        dump.AddCells(ref input, grid.Cells * sizeof(uint));
         return new(grid, count);
+    }
+
+    protected override long CellBytesOf(CountMinHeader header) => header.Grid.Cells * sizeof(uint);
+
+    protected override bool TryWrite(
+        ModuleFields fields, SketchMembers members, CountMinHeader header, DumpedCells cells)
+    {
+        fields.Numbers(header.Grid.Width, header.Grid.Depth, header.Count);
+        cells.WriteTo(fields);
+        return true;
     }
 }

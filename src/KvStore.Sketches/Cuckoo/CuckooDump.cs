@@ -5,6 +5,7 @@ using KvStore.Commands.Views.Modules;
 using KvStore.Commands.Views.Types;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
+using KvStore.Sketches.Blocks;
 
 namespace KvStore.Sketches.Cuckoo;
 

@@ -34,8 +34,9 @@ internal sealed class CuckooModule() : TypeModule(CuckooMembers.Kind, RedisName)
     public override bool IsValid(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value) =>
         CuckooMembers.IsValid(name, value);
 
-    public override void Dump(ICollections collections, ReadOnlySpan<byte> key, ReplyWriter reply)
+    protected override bool TryDumpAsRedis(IKeyspace keyspace, ReadOnlySpan<byte> key, ReplyWriter reply)
     {
+        var collections = keyspace.Collections(Type);
         var header = collections.TryGet(key, CuckooMembers.Header, out var entry)
             ? CuckooHeader.Read(entry.Value)
             : default;
@@ -44,6 +45,7 @@ internal sealed class CuckooModule() : TypeModule(CuckooMembers.Kind, RedisName)
             CuckooDump.Write(collections.Members(key), header, reply);
         else
             CuckooDump.Write(members: default, new CuckooOptions().Header, reply);
+        return true;
     }
 
     protected override DumpedMembers? ReadRedisDump(ulong moduleId, ref ByteCursor input, DumpBudget budget) =>

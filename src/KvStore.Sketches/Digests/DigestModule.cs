@@ -73,4 +73,23 @@ internal sealed class DigestModule() : SketchModule<DigestHeader>(StoredDigest.K
         header = digest.Header with { Generation = StoredDigest.FirstGeneration };
         return digest.Nodes.Length == nodes.Length ? header : default;
     }
+
+    // As in Redis, the buffer is merged first.
+    protected override bool TryWrite(ModuleFields fields, SketchMembers members, DigestHeader header, DumpedCells cells)
+    {
+        var digest = new StoredDigest(members).Load().Compress();
+        var nodes = digest.Nodes;
+        header = digest.Header;
+        if (nodes.Length > header.Capacity)
+            return false;
+        var (min, max) = nodes.IsEmpty ? (double.MaxValue, double.MinValue) : (nodes[0].Mean, nodes[^1].Mean);
+        fields.Doubles(header.Compression, min, max);
+        fields.Numbers(header.Capacity, nodes.Length, 0, header.Compressions);
+        fields.Doubles(header.Weight, 0);
+        foreach (var node in nodes)
+            fields.Doubles(node.Mean);
+        foreach (var node in nodes)
+            fields.Doubles(node.Weight);
+        return true;
+    }
 }

@@ -62,8 +62,13 @@ internal sealed class StoredDigest
 
     /// <summary>Opens the key at an argument, which may not exist.</summary>
     public StoredDigest(ref readonly CommandContext context, int at)
+        : this(new SketchMembers(context.Keyspace, context[at], Kind))
     {
-        _members = new(context.Keyspace, context[at], Kind);
+    }
+
+    public StoredDigest(SketchMembers members)
+    {
+        _members = members;
         _additions = new(_members, Part.Cells);
         _stored = _members.Header<DigestHeader>() ?? default;
         // A deletion on the other side of a partition can leave additions without a base.

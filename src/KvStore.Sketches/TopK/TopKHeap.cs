@@ -60,6 +60,18 @@ internal sealed class TopKHeap(SketchMembers members, int size, Func<ReadOnlySpa
             .OrderByDescending(static entry => entry.Count).DistinctBy(static entry => entry.Id).Take(size);
     }
 
+    /// <summary>All places. They are sorted again if a partition has left entries that match no item.</summary>
+    public HeapEntry[] Repaired()
+    {
+        var all = new HeapEntry[size];
+        _entries.Read(0, all);
+        var ids = all.Select(static entry => entry.Id).Where(static id => id != 0).Order();
+        if (ids.SequenceEqual(members.StoredIds(Part.Items).Order()))
+            return all;
+        HeapEntry[] ascending = [.. Ranked().Reverse()];
+        return [.. new HeapEntry[size - ascending.Length], .. ascending];
+    }
+
     public ReadOnlySpan<byte> ItemOf(HeapEntry entry) =>
         members.TryRead(Part.Items, entry.Id, out var item) ? item : default;
 

@@ -18,6 +18,9 @@ internal sealed class TopKModule() : SketchModule<TopKHeader>(TopKSketch.Kind, "
     private const int RedisEntryBytes = 24;
     private const int RedisCountAt = 16;
 
+    /// <summary>A place of the heap, in its copies on the way to the reply.</summary>
+    private const int DumpBytesPerEntry = 128;
+
     public override ModuleView View { get; } = new("top-k sketch", "TOPK.INFO") { Add = ["TOPK.ADD", "Item"] };
 
     public override IReadOnlyList<CommandSpec> Commands => field ??=
@@ -44,7 +47,7 @@ internal sealed class TopKModule() : SketchModule<TopKHeader>(TopKSketch.Kind, "
             RedisDump.Number(ref input));
         if (!header.IsValid)
             return header;
-        dump.AddBlocks(Part.Cells, dump.Text(ref input, header.Grid.Cells * sizeof(long)));
+        dump.AddCells(ref input, CellBytesOf(header));
         var saved = dump.Text(ref input, header.K * RedisEntryBytes);
         var heap = new HeapEntry[dump.TrySpend(saved.Length) ? saved.Length / RedisEntryBytes : 0];
         HashSet<long> ids = [];
@@ -61,5 +64,32 @@ internal sealed class TopKModule() : SketchModule<TopKHeader>(TopKSketch.Kind, "
         }
         dump.AddBlocks(Part.Heap, MemoryMarshal.AsBytes(heap.AsSpan()));
         return header;
+    }
+
+    protected override long CellBytesOf(TopKHeader header) => header.Grid.Cells * sizeof(long);
+
+    protected override bool TryWrite(ModuleFields fields, SketchMembers members, TopKHeader header, DumpedCells cells)
+    {
+        fields.Numbers(header.K, header.Grid.Width, header.Grid.Depth);
+        fields.Doubles(header.Decay);
+        cells.WriteTo(fields);
+        members.Charge(header.K * DumpBytesPerEntry);
+        var heap = new TopKSketch(members, header).Heap;
+        var entries = heap.Repaired();
+        var saved = new byte[entries.Length * RedisEntryBytes];
+        for (var i = 0; i < entries.Length; i++)
+        {
+            if (entries[i].Id == 0)
+                continue;
+            var item = heap.ItemOf(entries[i]);
+            var entry = saved.AsSpan(i * RedisEntryBytes);
+            BinaryPrimitives.WriteUInt32LittleEndian(entry, TopKSketch.FingerprintOf(item));
+            BinaryPrimitives.WriteInt32LittleEndian(entry[sizeof(uint)..], item.Length);
+            BinaryPrimitives.WriteUInt32LittleEndian(entry[RedisCountAt..], uint.CreateSaturating(entries[i].Count));
+        }
+        fields.Text(saved);
+        foreach (var entry in entries)
+            fields.Text([.. heap.ItemOf(entry), 0]);
+        return true;
     }
 }

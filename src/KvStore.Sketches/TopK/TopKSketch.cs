@@ -37,11 +37,13 @@ internal sealed class TopKSketch(SketchMembers members, TopKHeader header)
 
     public TopKHeap Heap => field ??= new(members, (int)header.K, CountInBuckets);
 
+    public static uint FingerprintOf(ReadOnlySpan<byte> item) => Grid.Hash(item, FingerprintSeed);
+
     /// <summary>Returns the item that this one has expelled from the top, if any.</summary>
     public byte[]? Add(ReadOnlySpan<byte> item, uint increment, IKeyspace random)
     {
         members.Spend(header.Grid.StepsToHash(item));
-        var (fingerprint, count) = (Grid.Hash(item, FingerprintSeed), 0U);
+        var (fingerprint, count) = (FingerprintOf(item), 0U);
         for (var row = 0; row < header.Grid.Depth; row++)
         {
             var cell = header.Grid.CellOf(item, row);
@@ -67,7 +69,7 @@ internal sealed class TopKSketch(SketchMembers members, TopKHeader header)
     private uint CountInBuckets(ReadOnlySpan<byte> item)
     {
         members.Spend(header.Grid.StepsToHash(item));
-        var (fingerprint, count) = (Grid.Hash(item, FingerprintSeed), 0U);
+        var (fingerprint, count) = (FingerprintOf(item), 0U);
         for (var row = 0; row < header.Grid.Depth; row++)
         {
             if (_buckets[header.Grid.CellOf(item, row)] is var bucket && bucket.Fingerprint == fingerprint)

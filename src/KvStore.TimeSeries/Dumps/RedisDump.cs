@@ -5,7 +5,7 @@ using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views.Types;
 using KvStore.TimeSeries.Storage;
 
-namespace KvStore.TimeSeries;
+namespace KvStore.TimeSeries.Dumps;
 
 /// <summary>
 /// Reads a series as RedisTimeSeries dumps it. Each field has a tag: 2 for a number, 4 for a double, 5 for a string.
@@ -13,7 +13,7 @@ namespace KvStore.TimeSeries;
 /// <code>
 /// series = key, retention, chunk size, options, last time, last value, count, policy³, has source, [source],
 ///          ignored time⁸, ignored change⁸, count, { label, value }, count, { rule }, count, { chunk }, 0
-/// rule   = destination, duration, alignment⁶, aggregator, open bucket, has samples⁹, the aggregator's state
+/// rule   = destination, duration, alignment⁶, aggregator, open bucket, has samples⁹, DumpedBucket
 /// chunk  = first time, count, size, { time, value }                                             if uncompressed
 ///        | size, count, bits, first value, first time, 5 numbers for appending, Gorilla's bits
 /// </code>
@@ -25,20 +25,22 @@ internal sealed class RedisDump(int version, DumpBudget budget)
 
     private readonly List<(byte[] Name, byte[] Value)> _members = [];
     private readonly List<Sample> _pending = [];
-    private readonly List<(byte[] Destination, Rule Rule, long Start)> _rules = [];
-    private OpenBucket[] _buckets = [];
+    private readonly List<(byte[] Destination, Rule Rule, OpenBucket Bucket)> _rules = [];
+    private long _horizon;
     private long _lastTime = -1;
 
     public DumpedMembers Read(ref ByteCursor input)
     {
         Text(ref input);
         var (retentionMs, chunkBytes, isPlain) = (Number(ref input), (int)Number(ref input), Number(ref input) & 1);
-        Skip(ref input, "ndn");
+        var lastTime = Number(ref input);
+        Skip(ref input, "dn");
         var policy = (DuplicatePolicy)Math.Max(version >= 3 ? Number(ref input) : 0, 1);
         if (Number(ref input) != 0)
             _members.Add(([.. SeriesMembers.Source], Text(ref input).ToArray()));
         var (ignoredMs, change) = version >= 8 ? (Number(ref input), Real(ref input)) : (0, 0);
         var header = new SeriesHeader(retentionMs, ignoredMs, change, chunkBytes, policy, (byte)isPlain);
+        _horizon = Series.HorizonOf(header, new(lastTime, 0));
         _members.Add(([.. SeriesMembers.Header], [.. SeriesMembers.BytesOf(in header)]));
         var labels = new Labels();
         for (var left = Number(ref input); left != 0 && Spends(ref input); left--)
@@ -47,7 +49,6 @@ internal sealed class RedisDump(int version, DumpBudget budget)
             _members.Add(([.. SeriesMembers.Labels], labels.ToBytes()));
         for (var left = Number(ref input); left != 0 && Spends(ref input); left--)
             ReadRule(ref input);
-        _buckets = [.. _rules.Take(Rule.MaxPerSeries).Select(static rule => new OpenBucket(rule.Start, Sample.None))];
         for (var left = Number(ref input); left != 0 && Spends(ref input); left--)
         {
             if (isPlain == 1)
@@ -104,32 +105,35 @@ internal sealed class RedisDump(int version, DumpBudget budget)
         return !input.HasFailed;
     }
 
-    // The open bucket is computed again from the samples.
     private void ReadRule(ref ByteCursor input)
     {
         var destination = Text(ref input).ToArray();
         var (durationMs, alignment) = (Number(ref input), version >= 6 ? Number(ref input) : 0);
-        var rule = new Rule(durationMs, alignment, _rules.Count, (Aggregator)Number(ref input));
-        _rules.Add((destination, rule, Number(ref input)));
-        Skip(ref input, (version >= 9 ? "n" : "") + rule.Aggregator switch
+        var rule = new Rule(durationMs, alignment, Order: 0, (Aggregator)Number(ref input));
+        var start = Number(ref input);
+        var hasSamples = version < RedisDumpWriter.NaNVersion || Number(ref input) != 0;
+        var (reals, wholes) = (new List<double>(), new List<long>());
+        foreach (var field in DumpedBucket.FieldsOf(rule.Aggregator, version))
         {
-            Aggregator.Min or Aggregator.Max or Aggregator.Range => "dd",
-            Aggregator.Avg => version >= 4 ? "ddn" : "dd",
-            Aggregator.First => version >= 3 ? "dn" : "d",
-            Aggregator.Twa => "dndnnnnnnn",
-            >= Aggregator.StdP and <= Aggregator.VarS => "ddn",
-            _ => version is >= 3 and < 7 ? "dn" : "d",
-        });
+            if (field == 'd')
+                reals.Add(Real(ref input));
+            else
+                wholes.Add(Number(ref input));
+        }
         if (version < 6 && rule.Aggregator is Aggregator.Min or Aggregator.Max or Aggregator.Range)
             Text(ref input);
         if (!rule.IsValid)
             input.Fail();
+        _rules.Add((destination, rule, DumpedBucket.Read(rule.Aggregator, start, hasSamples, reals, wholes)));
     }
 
+    // Redis reverses the rules as it loads.
     private void AddRules()
     {
-        foreach (var ((destination, rule, _), bucket) in _rules.Zip(_buckets))
+        var order = _rules.Count;
+        foreach (var (destination, saved, bucket) in _rules.Take(Rule.MaxPerSeries))
         {
+            var rule = saved with { Order = --order };
             _members.Add((Rule.NameOf(SeriesMembers.RuleTag, destination), [.. SeriesMembers.BytesOf(in rule)]));
             _members.Add((Rule.NameOf(SeriesMembers.BucketTag, destination), [.. SeriesMembers.BytesOf(in bucket)]));
         }
@@ -154,7 +158,7 @@ internal sealed class RedisDump(int version, DumpBudget budget)
         var (value, time) = (Number(ref input), Number(ref input));
         Skip(ref input, "nnnnn");
         var bits = new Bits(Text(ref input));
-        ReadOnlySpan<int> widths = [0, 5, 8, 11, 15, 32, 64];
+        var widths = GorillaChunk.Widths;
         var (step, low, length) = (0L, 0, 0);
         for (; count != 0 && !input.HasFailed; count--)
         {
@@ -179,23 +183,19 @@ internal sealed class RedisDump(int version, DumpBudget budget)
 
     private void Add(scoped ref ByteCursor input, long time, long valueBits)
     {
-        var sample = new Sample(time, BitConverter.Int64BitsToDouble(valueBits));
         if (time <= _lastTime || budget.IsExceeded)
         {
             input.Fail();
             return;
         }
         _lastTime = time;
-        _pending.Add(sample);
+        // Redis hides these too. Without them, and with one kind of NaN, equal series get equal members.
+        if (time < _horizon)
+            return;
+        var value = BitConverter.Int64BitsToDouble(valueBits);
+        _pending.Add(new(time, double.IsNaN(value) ? double.NaN : value));
         if (_pending.Count == Chunk.MaxSamples)
             Pack();
-        foreach (ref var bucket in _buckets.AsSpan())
-        {
-            if (bucket.Start >= 0 && time >= bucket.Start)
-                bucket.Summary.Add(sample);
-            else if (!double.IsNaN(sample.Value))
-                (bucket.BeforeTime, bucket.BeforeValue) = sample;
-        }
     }
 
     // No incarnation is 0, so no node adds to these chunks.

@@ -31,20 +31,8 @@ internal sealed class Compactions(Series source, ReplicaFacts replica)
     }
 
     /// <summary>Every stored rule, in the order of creation.</summary>
-    public List<(Series Destination, Rule Rule)> Stored()
-    {
-        List<(Series Destination, Rule Rule)> rules = [];
-        var members = source.Lanes.Members;
-        var first = members.LowerBound([SeriesMembers.Kind, SeriesMembers.RuleTag]);
-        foreach (var member in members.Forward(first, Math.Min(members.Count - first, Rule.MaxPerSeries)))
-        {
-            if (member.Name is not [SeriesMembers.Kind, SeriesMembers.RuleTag, .. var key])
-                break;
-            if (SeriesMembers.TryRead(member.Value, out Rule rule) && rule.IsValid)
-                rules.Add((new(source.Keyspace, key.ToArray()), rule));
-        }
-        return rules.Count > 1 ? [.. rules.OrderBy(static rule => rule.Rule.Order)] : rules;
-    }
+    public List<(Series Destination, Rule Rule)> Stored() =>
+        source.StoredRules().ConvertAll(stored => (new Series(source.Keyspace, stored.Destination), stored.Rule));
 
     /// <summary>The rules that are in force or at rest.</summary>
     public List<(Series Destination, Rule Rule)> Listed() =>

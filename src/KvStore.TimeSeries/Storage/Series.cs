@@ -47,6 +47,22 @@ internal sealed class Series(IKeyspace keyspace, byte[] key)
     public ReadOnlySpan<byte> Get(ReadOnlySpan<byte> name) =>
         Exists && Collections.TryGet(key, name, out var entry) ? entry.Value : [];
 
+    /// <summary>Every stored rule, in the order of creation.</summary>
+    public List<(byte[] Destination, Rule Rule)> StoredRules()
+    {
+        List<(byte[] Destination, Rule Rule)> rules = [];
+        var members = Lanes.Members;
+        var first = members.LowerBound([SeriesMembers.Kind, SeriesMembers.RuleTag]);
+        foreach (var member in members.Forward(first, Math.Min(members.Count - first, Rule.MaxPerSeries)))
+        {
+            if (member.Name is not [SeriesMembers.Kind, SeriesMembers.RuleTag, .. var destination])
+                break;
+            if (SeriesMembers.TryRead(member.Value, out Rule rule) && rule.IsValid)
+                rules.Add((destination.ToArray(), rule));
+        }
+        return rules.Count > 1 ? [.. rules.OrderBy(static rule => rule.Rule.Order)] : rules;
+    }
+
     /// <summary>The stored samples of a range, with <see cref="Sample.None"/> between steps.</summary>
     public IEnumerable<Sample> Read(long from, long to, bool isReverse = false)
     {

@@ -28,6 +28,10 @@ internal static class SeriesMembers
 
     public static ReadOnlySpan<byte> Source => [Kind, 2];
 
+    /// <summary>Whether a member names another series.</summary>
+    public static bool NamesReference(ReadOnlySpan<byte> name) =>
+        name is [Kind, RuleTag or BucketTag, ..] || name.SequenceEqual(Source);
+
     public static bool IsValid(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value) => name switch
     {
         [Kind] => TryRead(value, out SeriesHeader header) && header.IsValid,

@@ -17,7 +17,21 @@ public sealed class CountingStorageTests : CountingSpec
         var sample = SketchSample.ByName[type];
         Ask(sample.Setup);
 
-        Store.Resp("DUMP", "k").ShouldEndWith($"\n{Encoding.Latin1.GetString(Bytes(sample.OwnDump))}\r\n");
+        Store.OwnDump("k").ShouldBe(Bytes(sample.OwnDump));
+    }
+
+    [Theory]
+    [InlineData("CMS.INITBYDIM k 10000000 2; CMS.INCRBY k a 3", "CMS.QUERY k a")]
+    [InlineData("TOPK.RESERVE k 2 5000000 2 0.9; TOPK.INCRBY k a 3", "TOPK.COUNT k a")]
+    public void A_sparse_sketch_that_exceeds_the_limit_on_values_is_restored_from_its_dump(string setup, string query)
+    {
+        foreach (var command in setup.Split("; "))
+            Store.Resp(command.Split(' ')).ShouldNotStartWith("-");
+
+        var payload = Store.Resp("DUMP", "k").Split("\r\n", 2)[1][..^2];
+
+        Store.Resp("RESTORE", "k", "0", payload, "REPLACE").ShouldBe("+OK\r\n");
+        Store.Resp(query.Split(' ')).ShouldBe("*1\r\n:3\r\n");
     }
 
     [Theory]

@@ -49,7 +49,7 @@ public sealed class SeriesStorageTests : SeriesSpec
         Ask("TS.CREATE k RETENTION 900000 LABELS a b; TS.CREATE d; TS.CREATERULE k d AGGREGATION sum 100");
         Ask("TS.MADD k 1 1 k 11 1 k 21 2.5 k 32 -7 k 500 1.1 k 70000 1.1 k 70001 3");
 
-        Convert.ToHexStringLower(Dump("k")).ShouldBe(Own.ReplaceLineEndings(""));
+        Convert.ToHexStringLower(Store.OwnDump("k")).ShouldBe(Own.ReplaceLineEndings(""));
     }
 
     [Theory]

@@ -93,7 +93,7 @@ public sealed class BackupJobTests
 
         node.BeforeWrite = null;
         await node.RunAsync("BF.ADD seen a", "SAVE", "REPLCONF listening-port 6380");
-        await node.AwaitConcernAsync("has Bloom filters");
+        await node.AwaitConcernAsync("which Redis skips: the Bloom filter 'seen' in database 0");
         await node.AwaitConcernAsync("tries to replicate");
     }
 

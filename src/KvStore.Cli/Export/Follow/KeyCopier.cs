@@ -1,6 +1,5 @@
 using KvStore.Client;
 using KvStore.Commands.Values.Rdb;
-using KvStore.Commands.Views.Modules;
 using KvStore.Core.Replication.Watching;
 using KvStore.DataTypes.Hashes;
 using KvStore.Migration.Export;
@@ -103,8 +102,8 @@ internal sealed class KeyCopier(SourceNode source, ExportTarget target, LargeKey
             batch.Delete(key);
             return;
         }
-        if (ModuleDump.IsOwn(dump.Bytes.Span))
-            throw TargetAbilities.Unstorable(key, TargetAbilities.OwnLayout);
+        if (target.Abilities.ObstacleTo(dump.Bytes.Span) is { } obstacle)
+            throw TargetAbilities.Unstorable(key, obstacle);
         if (dump.Bytes.Span[0] != ExpiringHash)
         {
             batch.Restore(key, target.Abilities.Adapt(dump.Bytes), expiresAtMs, fields: null);

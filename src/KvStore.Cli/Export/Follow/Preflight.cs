@@ -1,5 +1,4 @@
 using KvStore.Client;
-using KvStore.Commands.Views.Modules;
 using KvStore.Migration.Errors;
 using KvStore.Migration.Import.Follow;
 using KvStore.Migration.Import.Redis;
@@ -56,8 +55,8 @@ internal sealed class Preflight(SourceNode source, ExportTarget target, FollowOu
             if (target.Abilities.ObstacleTo(new(database, name), $"{type}") is { } obstacle)
                 Count(obstacle, new(database, name));
             else if (ModuleValues.Named($"{type}") is not null
-                && ModuleDump.IsOwn((await source.AskAsync("DUMP", name)).Bytes.Span))
-                Count(TargetAbilities.OwnLayout, new(database, name));
+                && target.Abilities.ObstacleTo((await source.AskAsync("DUMP", name)).Bytes.Span) is { } layout)
+                Count(layout, new(database, name));
         }
         if (!target.Abilities.HasFieldDeadlines)
         {

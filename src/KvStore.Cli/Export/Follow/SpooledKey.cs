@@ -1,6 +1,5 @@
 using System.Text;
 using KvStore.Client;
-using KvStore.Commands.Views.Modules;
 using KvStore.Migration.Errors;
 using KvStore.Migration.Import.Records;
 using KvStore.Migration.Import.Writing;
@@ -47,8 +46,8 @@ internal sealed class SpooledKey(KeyAddress address, TargetAbilities abilities) 
 
     public void Dump(RecordKey key, ReadOnlySpan<byte> payload)
     {
-        if (ModuleDump.IsOwn(payload))
-            throw TargetAbilities.Unstorable(address, TargetAbilities.OwnLayout);
+        if (abilities.ObstacleTo(payload) is { } obstacle)
+            throw TargetAbilities.Unstorable(address, obstacle);
         Restore(payload);
         IsWhole = true;
     }

@@ -1,6 +1,8 @@
 using System.Globalization;
 using KvStore.Client;
 using KvStore.Commands;
+using KvStore.Commands.Values.Rdb;
+using KvStore.Commands.Views.Modules;
 using KvStore.DataTypes.Json;
 using KvStore.DataTypes.Streams;
 using KvStore.Migration.Errors;
@@ -14,12 +16,15 @@ internal sealed record TargetAbilities(bool HasDocuments, bool HasFieldDeadlines
 {
     public const string NoFieldDeadlines = "hashes with deadlines of fields, which need Redis 7.4 or Valkey 9";
 
-    public const string OwnLayout = "values of modules in a layout that only KvStore reads";
+    private const string OwnLayout = "values of modules in a layout that only KvStore reads";
 
     private const int OldestVersion = 7;
 
     /// <summary>The types of modules that it has too.</summary>
     public IReadOnlyList<string> ModuleTypes { get; init; } = [];
+
+    /// <summary>The versions of its modules by their names; empty if it does not list them.</summary>
+    public ILookup<string, long> ModuleVersions { get; init; } = Array.Empty<long>().ToLookup(static _ => "");
 
     /// <summary>Asks the target, and refuses one that cannot follow.</summary>
     public static async Task<TargetAbilities> AskAsync(SourceNode target)
@@ -39,6 +44,10 @@ internal sealed record TargetAbilities(bool HasDocuments, bool HasFieldDeadlines
         return new(Has(0), Has(1), Has(2))
         {
             ModuleTypes = [.. modules.Where((_, i) => Has(3 + i)).Select(static module => module.TypeName)],
+            ModuleVersions = ((await target.TryAsync("MODULE", "LIST"))?.Items ?? []).ToLookup(
+                static module => $"{module.Find("name")}",
+                static module => module.Find("ver")?.Integer ?? long.MaxValue,
+                StringComparer.Ordinal),
         };
 
         bool Has(int command) => known[command].Kind != ReplyKind.Null;
@@ -55,6 +64,20 @@ internal sealed record TargetAbilities(bool HasDocuments, bool HasFieldDeadlines
             ? $"{module.View.Titles}, which need a module"
         : type == JsonType.TypeName && !HasDocuments ? "JSON documents, which need a module"
         : null;
+
+    /// <summary>The same for a value that the source has dumped.</summary>
+    public string? ObstacleTo(ReadOnlySpan<byte> payload)
+    {
+        if (ModuleDump.IsOwn(payload))
+            return OwnLayout;
+        if (ModuleValues.TypeOf(payload) is not { } type)
+            return null;
+        var input = new ByteCursor(payload[1..]);
+        if (type.OldestReaderOf(RdbText.ReadLength(ref input)) is not var (module, version)
+            || ModuleVersions[module].All(installed => installed >= version))
+            return null;
+        return $"{type.View.Titles} that need version {version / 10_000}.{version / 100 % 100} of the module {module}";
+    }
 
     /// <summary>Where the target knows them, the entries that XNACK has released get no nameless consumer.</summary>
     public ReadOnlyMemory<byte> Adapt(ReadOnlyMemory<byte> payload) =>

@@ -6,7 +6,7 @@ using KvStore.Core.Storage;
 namespace KvStore.Commands.Views.Modules;
 
 /// <summary>
-/// The value of any module in a dump, under an ID that only KvStore reads. Numbers are RDB lengths.
+/// A module's value that has no layout of Redis's, under an ID that only KvStore reads. Numbers are RDB lengths.
 /// <code>
 /// value = module ID, { 5, name, 5, value }, 0      the members in the order of their names
 /// </code>
@@ -42,16 +42,24 @@ internal static class ModuleDump
 
     public static ReadOnlySpan<byte> PayloadOf(MemberList.Enumerator members)
     {
-        var output = Begin(ModuleId);
+        var fields = new ModuleFields(Begin(ModuleId));
         foreach (var member in members)
         {
-            output.Write([StringTag]);
-            RdbText.Write(output, member.Name);
-            output.Write([StringTag]);
-            RdbText.Write(output, member.Value);
+            fields.Text(member.Name);
+            fields.Text(member.Value);
         }
-        output.Write([EndTag]);
-        return DumpPayload.Seal(output);
+        return fields.Seal();
+    }
+
+    public static ReadOnlySpan<byte> PayloadOf(IEnumerable<(byte[] Name, byte[] Value)> members)
+    {
+        var fields = new ModuleFields(Begin(ModuleId));
+        foreach (var (name, value) in members)
+        {
+            fields.Text(name);
+            fields.Text(value);
+        }
+        return fields.Seal();
     }
 
     /// <summary>Reads the rest of a value after its ID. A partition may have left it without a header.</summary>
@@ -85,14 +93,12 @@ internal static class ModuleDump
     /// <param name="id">The ID.</param>
     /// <param name="input">The data.</param>
     /// <param name="budget">Bounds the payload.</param>
-    /// <param name="expands">Whether to undo compression, so that equal values get equal bytes.</param>
-    public static ReadOnlySpan<byte> ReadPayload(
-        ulong id, scoped ref ByteCursor input, DumpBudget budget, bool expands = false)
+    public static ReadOnlySpan<byte> ReadPayload(ulong id, scoped ref ByteCursor input, DumpBudget budget)
     {
         var output = Begin(id);
         while (RdbText.ReadLength(ref input) is not EndTag and var tag && !input.HasFailed)
         {
-            if (tag == StringTag && !expands)
+            if (tag == StringTag)
             {
                 if (!budget.IsTooLong)
                     output.Write([StringTag]);
@@ -106,7 +112,6 @@ internal static class ModuleDump
             {
                 3 => input.Take(sizeof(float)),
                 4 => input.Take(sizeof(double)),
-                StringTag => RdbText.Read(ref input, budget),
                 _ => [],
             };
             if (!budget.Allows((ulong)output.WrittenCount + (ulong)bytes.Length))
@@ -114,8 +119,6 @@ internal static class ModuleDump
             output.Write([(byte)tag]);
             if (tag <= 2)
                 WriteNumber(output, number);
-            else if (tag == StringTag)
-                RdbText.Write(output, bytes);
             else
                 output.Write(bytes);
         }
@@ -123,14 +126,16 @@ internal static class ModuleDump
         return DumpPayload.Seal(output);
     }
 
-    private static ArrayBufferWriter<byte> Begin(ulong id)
+    /// <summary>Begins a payload.</summary>
+    public static ArrayBufferWriter<byte> Begin(ulong id)
     {
         var output = DumpPayload.Begin(ModuleType);
         WriteNumber(output, id);
         return output;
     }
 
-    private static void WriteNumber(ArrayBufferWriter<byte> output, ulong number)
+    /// <summary>Writes an RDB length of up to 64 bits.</summary>
+    public static void WriteNumber(ArrayBufferWriter<byte> output, ulong number)
     {
         if (number <= int.MaxValue)
         {

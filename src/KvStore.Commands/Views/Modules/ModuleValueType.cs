@@ -44,7 +44,28 @@ internal abstract class ModuleValueType(byte kind, string typeName) : Collection
 
     public override ReadOnlySpan<byte> EncodingOf(MemberList members, EncodingLimits limits) => "raw"u8;
 
-    public override void Dump(ICollections collections, ReadOnlySpan<byte> key, ReplyWriter reply)
+    /// <summary>Whether values may name other keys. Redis's files keep that, but its DUMP leaves it out.</summary>
+    public virtual bool HasReferences => false;
+
+    /// <summary>Whether a member is such a reference.</summary>
+    public virtual bool IsReference(ReadOnlySpan<byte> name) => false;
+
+    /// <summary>Adds the references to the members of a DUMP that lacks them. False if there are none to add.</summary>
+    /// <param name="members">As <see cref="ReadDump"/> gives them.</param>
+    /// <param name="wordsOf">The words in a field of the reply to <see cref="ModuleView.Describe"/>.</param>
+    public virtual bool TryAddReferences(
+        List<(byte[] Name, byte[] Value)> members, Func<string, List<string>> wordsOf) => false;
+
+    /// <summary>The oldest version in MODULE LIST that reads a payload with this ID; null if any does.</summary>
+    public virtual (string Module, int Version)? OldestReaderOf(ulong moduleId) => null;
+
+    public sealed override void Dump(IKeyspace keyspace, ReadOnlySpan<byte> key, ReplyWriter reply)
+    {
+        if (!TryDumpAsRedis(keyspace, key, reply))
+            Dump(keyspace.Collections(Type), key, reply);
+    }
+
+    public sealed override void Dump(ICollections collections, ReadOnlySpan<byte> key, ReplyWriter reply)
     {
         var (members, bytes) = (collections.Members(key), 0L);
         foreach (var member in ModuleMembers.Of(members, Kind))
@@ -61,6 +82,9 @@ internal abstract class ModuleValueType(byte kind, string typeName) : Collection
         input = ahead;
         return members;
     }
+
+    /// <summary>Replies with the payload that Redis's module reads. False if the value has no such form.</summary>
+    protected abstract bool TryDumpAsRedis(IKeyspace keyspace, ReadOnlySpan<byte> key, ReplyWriter reply);
 
     /// <summary>Reads a value of one of Redis's modules, up to its end mark. Returns null if it is another's.</summary>
     /// <param name="moduleId">The module's name and version, as <see cref="ModuleDump.IdOf"/> gives them.</param>

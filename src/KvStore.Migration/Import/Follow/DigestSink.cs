@@ -1,8 +1,8 @@
 using System.IO.Hashing;
 using System.Runtime.InteropServices;
+using KvStore.Commands;
 using KvStore.Commands.Values.Json;
 using KvStore.Commands.Values.Rdb;
-using KvStore.Commands.Views.Modules;
 using KvStore.Core.Memory;
 using KvStore.Core.Storage.Documents;
 using KvStore.DataTypes.HyperLogLogs;
@@ -20,8 +20,6 @@ namespace KvStore.Migration.Import.Follow;
 /// </summary>
 internal sealed class DigestSink(int maxValueBytes) : IRecordSink
 {
-    private const int MaxExpandedBytes = 1 << 30;
-
     private readonly XxHash128 _hash = new();
 
     // The key between Begin and End.
@@ -76,10 +74,7 @@ internal sealed class DigestSink(int maxValueBytes) : IRecordSink
         var input = new ByteCursor(payload[1..]);
         if (ModuleValues.IsPayload(payload))
         {
-            // The two sides compress differently.
-            var budget = new DumpBudget(MaxExpandedBytes);
-            var expanded = ModuleDump.ReadPayload(RdbText.ReadLength(ref input), ref input, budget, expands: true);
-            Open(key, InexactTypes.Modules).Sum = HashOf(Part.Module, 0, budget.IsTooLong ? payload : expanded);
+            Open(key, InexactTypes.Modules).Sum = HashOfModule(payload);
             return;
         }
         var text = JsonDump.Read(RdbText.ReadLength(ref input), ref input, new DumpBudget(payload.Length));
@@ -168,6 +163,21 @@ internal sealed class DigestSink(int maxValueBytes) : IRecordSink
     {
         Digests.Remove(_name);
         Skip(new RecordKey(0, _name), reason);
+    }
+
+    // Two servers compress and divide a value differently, so the members that it would have here are compared.
+    private UInt128 HashOfModule(ReadOnlySpan<byte> payload)
+    {
+        if (ModuleValues.MembersOf(payload, maxValueBytes) is not { } members)
+            return HashOf(Part.Module, 0, payload);
+        var sum = UInt128.Zero;
+        foreach (var (name, value) in members)
+        {
+            // Each server drops the references to a deleted key at a time of its own.
+            if (!StoreCommands.Table.Types.ModuleOf(name[0])!.IsReference(name))
+                sum += HashOf(Part.Module, 0, name, value);
+        }
+        return sum;
     }
 
     private KeyDigest Open(RecordKey key, InexactTypes type)

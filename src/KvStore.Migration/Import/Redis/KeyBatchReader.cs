@@ -45,10 +45,16 @@ internal sealed class KeyBatchReader(
                     sink.Skip(new RecordKey(database, name), RedisSkipReason.Forbidden);
                 else if (expiries[i] == NoKey || dump is { Kind: ReplyKind.Null })
                     sink.Skip(new RecordKey(database, name), SkipReason.Deleted);
-                else if (dump is null || !_values.TryReadPayload(new(database, name, expiresAtMs), dump.Bytes.Span))
+                else if (dump is null || !await TryReadDumpAsync(name, expiresAtMs, dump))
                     await ReadPagesAsync(name, expiresAtMs, sizes[start + i]);
             }
         }
+    }
+
+    private async Task<bool> TryReadDumpAsync(byte[] name, long? expiresAtMs, Reply dump)
+    {
+        var payload = await ModuleValues.CompleteAsync(node, name, dump.Bytes, sink.MaxValueBytes);
+        return _values.TryReadPayload(new(database, name, expiresAtMs), payload.Span);
     }
 
     private Task ReadPagesAsync(byte[] name, long? expiresAtMs, long estimatedBytes) =>

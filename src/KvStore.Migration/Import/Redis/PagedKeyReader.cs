@@ -48,7 +48,8 @@ internal sealed partial class PagedKeyReader(
             if (ModuleValues.Named(type) is not null && await AskAsync("DUMP", name) is var dump
                 && ModuleValues.IsPayload(dump.Bytes.Span))
             {
-                sink.Dump(Key, dump.Bytes.Span);
+                var payload = await ModuleValues.CompleteAsync(node, name, dump.Bytes, sink.MaxValueBytes);
+                sink.Dump(Key, payload.Span);
                 return;
             }
             var lengthCommand = LengthCommandOf(type)

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using KvStore.Commands.Values.Rdb;
+using KvStore.Migration.Export;
 using KvStore.Migration.Import.Records;
 
 namespace KvStore.Migration.Import.Redis;
@@ -146,10 +147,30 @@ internal sealed class RdbRecordReader(
     private void ReadProperty(ref ByteCursor input)
     {
         var name = RdbText.Read(ref input, _values.NextBudget());
+        if (name.SequenceEqual(OwnValue.Field))
+        {
+            ReadOwnValue(ref input);
+            return;
+        }
         var marksLog = name.SequenceEqual("aof-base"u8) || name.SequenceEqual("aof-preamble"u8);
         // The later writes of an AOF are commands, which would be missed.
         if (RdbText.Read(ref input, _values.NextBudget()).SequenceEqual("1"u8) && marksLog && !isPreamble)
             throw DamagedInputException.AtByte(file.RecordStart, RdbHeader.AppendOnlyFile);
+    }
+
+    private void ReadOwnValue(ref ByteCursor input)
+    {
+        var budget = _values.NextBudget();
+        var field = RdbText.Read(ref input, budget);
+        if (budget.IsTooLong)
+        {
+            sink.Skip(new RecordKey(0, "a value in KvStore's own layout"u8), SkipReason.ValueTooLong);
+            return;
+        }
+        if (!OwnValue.TryRead(field, out var key, out var payload))
+            throw DamagedInputException.AtByte(file.RecordStart, "a value in KvStore's own layout is malformed");
+        var expiresAtMs = key.ExpiresAtMs < 0 ? (long?)null : mapDeadline?.Invoke(key.ExpiresAtMs) ?? key.ExpiresAtMs;
+        sink.Dump(new RecordKey(key.Database, key.Name, expiresAtMs), payload);
     }
 
     private void ReadLibrary(ref ByteCursor input)

@@ -36,8 +36,7 @@ internal static class DumpCommands
         }
         context.Keyspace.TryMeasure(context[1], out var usage);
         context.Keyspace.Account.Charge(CopiesOfCollection * usage.Bytes);
-        context.Table.Types.OfKey(context.Keyspace, context[1], type)
-            .Dump(context.Keyspace.Collections(type), context[1], context.Reply);
+        context.Table.Types.OfKey(context.Keyspace, context[1], type).Dump(context.Keyspace, context[1], context.Reply);
     }
 
     /// <summary>

@@ -62,6 +62,27 @@ public sealed class RdbExportTests : IDisposable
         copy.Call("JSON.GET", "doc").ToString().ShouldBe("[1]");
     }
 
+    [ProgramsFact("redis-server")]
+    public async Task Redis_skips_a_filter_in_our_own_layout_and_a_node_restores_it()
+    {
+        using var copy = new StoreServer();
+        copy.ActivateNewestProtocol();
+        _source.ActivateNewestProtocol();
+        foreach (var command in (string[])["SET k v", "SELECT 2", "BF.ADD filter a", $"PEXPIREAT filter {DeadlineMs}"])
+            _source.Call(command.Split(' '));
+
+        (await ExportAsync("--with-modules")).ShouldBe(ExitCode.ErrorReply);
+
+        _source.Kv.Error.ShouldContain("1 values of modules have a layout that only KvStore reads");
+        using var server = new RealServer("redis-server", Target);
+        using var redis = await server.ConnectAsync();
+        (await redis.ExecuteAsync(["GET", "k"])).ToString().ShouldBe("v");
+        (await copy.RunAsync("import", Target)).ShouldBe(ExitCode.Ok, copy.Kv.Error);
+        copy.Call("SELECT", "2");
+        copy.Call("BF.MEXISTS", "filter", "a", "b").ToString().ShouldBe("[1, 0]");
+        copy.Call("PEXPIRETIME", "filter").Integer.ShouldBe(DeadlineMs);
+    }
+
     [Fact]
     public async Task A_key_that_the_scan_repeats_is_written_once()
     {
