@@ -25,6 +25,15 @@ internal static class BitFieldCommand
 
     public static void ExecuteReadOnly(ref CommandContext context) => Execute(ref context, isReadOnly: true);
 
+    /// <summary>A call only reads if it has nothing but whole GET and OVERFLOW operations.</summary>
+    public static KeyUse UseOfKey(RequestArguments call)
+    {
+        var at = 2;
+        while (call.Has(at, "GET"u8) || call.Has(at, "OVERFLOW"u8))
+            at += call.Has(at, "GET"u8) ? 3 : 2;
+        return at == call.Count ? KeyUse.Reads : KeyUse.ReadsAndChanges;
+    }
+
     private static void Execute(ref CommandContext context, bool isReadOnly)
     {
         var operations = new List<Operation>();

@@ -51,6 +51,7 @@ internal static class BitTable
         {
             ValueUse = ValueUse.Some,
             KeyUses = [KeyUse.ReadsAndChanges | KeyUse.VariableFlags],
+            KeyUseOfCall = BitFieldCommand.UseOfKey,
             Syntax = "key [GET encoding offset | OVERFLOW <WRAP | SAT | FAIL> | SET encoding offset value "
                 + "| INCRBY encoding offset increment]",
             Summary = "Perform arbitrary bitfield integer operations on strings",

@@ -1,4 +1,5 @@
 using KvStore.Commands.Execution;
+using KvStore.Protocol.Resp;
 using static KvStore.Commands.Execution.CommandFlags;
 using static KvStore.Commands.Execution.KeyPositions;
 
@@ -20,11 +21,23 @@ internal static class StringTable
     public static CommandSpec[] Commands { get; } =
         [.. Reading(), .. Setting(), .. Changing(), .. Comparing(), .. Conditional()];
 
+    private static KeyUse UseOfSet(RequestArguments call)
+    {
+        if (call.HasFrom(3, "GET"u8))
+            return KeyUse.ReadsAndChanges;
+        return HasCondition(call, 3) ? KeyUse.Changes : KeyUse.Replaces;
+    }
+
+    private static bool HasCondition(RequestArguments call, int first) =>
+        call.HasFrom(first, "IFEQ"u8) || call.HasFrom(first, "IFNE"u8)
+        || call.HasFrom(first, "IFDEQ"u8) || call.HasFrom(first, "IFDNE"u8);
+
     private static CommandSpec[] Conditional() =>
     [
         new(Group, "delex", -2, Write | Fast, OneKey, CompareCommands.Delete)
         {
             KeyUses = [KeyUse.Shrinks | KeyUse.VariableFlags],
+            KeyUseOfCall = static call => HasCondition(call, 2) ? KeyUse.Shrinks : KeyUse.Remove | KeyUse.Delete,
             Syntax = $"key [{Conditions}]",
             Summary = "Delete a key, depending on its value",
             Since = "8.4.0",
@@ -126,7 +139,7 @@ internal static class StringTable
         {
             ValueUse = ValueUse.ByOption,
             KeyUses = [KeyUse.ReadsAndChanges | KeyUse.VariableFlags],
-            KeyUseOfCall = static call => call.HasFrom(3, "GET"u8) ? KeyUse.ReadsAndChanges : KeyUse.Replaces,
+            KeyUseOfCall = UseOfSet,
             Syntax = $"key value [NX | XX | {Conditions} | IFVERSION version] [GET | VERSION] {Expiry}",
             Summary = "Set the string value of a key",
             Difference = "also takes `IFVERSION`, with a version from GETV, or 0 for an absent key; "

@@ -22,7 +22,11 @@ public enum RefusalKind
 /// <summary>Something that a user may not do.</summary>
 /// <param name="Kind">What.</param>
 /// <param name="Name">The command, the key, the channel or the database.</param>
-public readonly record struct Refusal(RefusalKind Kind, byte[] Name);
+public readonly record struct Refusal(RefusalKind Kind, byte[] Name)
+{
+    /// <summary>The index of the key or the channel among the arguments; otherwise 0.</summary>
+    internal int Argument { get; init; }
+}
 
 /// <summary>One line of ACL LOG.</summary>
 /// <param name="Refusal">What was refused.</param>

@@ -20,7 +20,7 @@ internal sealed class AccessCheck(CommandTable table)
         for (var i = 0; i < rules.Selectors.Count && refusal is not null; i++)
         {
             var other = FindIn(spec, arguments, rules.Selectors[i], database);
-            refusal = other is null || RankOf(other.Value) > RankOf(refusal.Value) ? other : refusal;
+            refusal = other is null || GotFurther(other.Value, refusal.Value) ? other : refusal;
         }
         // Redis lets MOVE and its like reach a database that the user cannot select.
         return refusal is null && rules.Selectable is { } selectable
@@ -39,6 +39,9 @@ internal sealed class AccessCheck(CommandTable table)
         }
         return false;
     }
+
+    private static bool GotFurther(Refusal one, Refusal other) =>
+        one.Kind == other.Kind ? one.Argument > other.Argument : RankOf(one) > RankOf(other);
 
     private static int RankOf(Refusal refusal) => refusal.Kind == RefusalKind.Database ? -1 : (int)refusal.Kind;
 
@@ -73,7 +76,7 @@ internal sealed class AccessCheck(CommandTable table)
         {
             var key = arguments[keys.Current];
             if (!MayUse(rules, key, spec.UseOfKey(number, keys.IsMovable, arguments)))
-                return new(RefusalKind.Key, key.ToArray());
+                return new(RefusalKind.Key, key.ToArray()) { Argument = keys.Current };
         }
         return null;
     }
@@ -101,7 +104,7 @@ internal sealed class AccessCheck(CommandTable table)
         for (var i = 1; i < end; i++)
         {
             if (!MayUseChannel(rules, arguments[i], isPattern: spec.Has(CommandTraits.SubscribesToPatterns)))
-                return new(RefusalKind.Channel, arguments[i].ToArray());
+                return new(RefusalKind.Channel, arguments[i].ToArray()) { Argument = i };
         }
         return null;
     }

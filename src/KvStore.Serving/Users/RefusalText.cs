@@ -1,3 +1,4 @@
+using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Serving.Sessions;
 using KvStore.Serving.Views;
@@ -10,6 +11,11 @@ internal static class RefusalText
     private const string Changed =
         "NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. This command "
             + "is no longer allowed for the following reason: ";
+
+    private static readonly byte[] ChangedReply = Encoding.ASCII.GetBytes($"-{Changed}");
+
+    /// <summary>Whether another node's reply to a command of a transaction says that the user may not run it.</summary>
+    public static bool IsOfTransaction(ReadOnlySpan<byte> reply) => reply.StartsWith(ChangedReply);
 
     /// <summary>The error line.</summary>
     public static string Of(RefusalKind kind, CommandSpec spec, CommandOrigin origin, string user)

@@ -120,7 +120,10 @@ internal static class IntrospectionCommands
     private static void WriteKeys(ref CommandContext context, CommandSpec spec, bool withFlags)
     {
         var arguments = context.Arguments.From(2);
-        if (!spec.Has(CommandTraits.ReadsByPattern) && spec.MovableKeys?.Invoke(arguments).First == 0)
+        // SORT and GEORADIUS need no destination.
+        var mayLackMovable = spec.Has(CommandTraits.ReadsByPattern)
+            || spec is { Keys.First: > 0, KeySearches.Count: > 0 };
+        if (!mayLackMovable && spec.MovableKeys?.Invoke(arguments).First == 0)
         {
             context.Reply.Error("ERR Invalid arguments specified for command"u8);
             return;

@@ -6,6 +6,8 @@ using KvStore.Serving.Forwarding.Links;
 using KvStore.Serving.Pipeline;
 using KvStore.Serving.Pipeline.Blocking;
 using KvStore.Serving.Sessions;
+using KvStore.Serving.Users;
+using KvStore.Serving.Views;
 
 namespace KvStore.Serving.Forwarding.Caller;
 
@@ -187,6 +189,9 @@ internal sealed class ReplyRelay(
             }
 
             executor.RelayNested(remote.Span, ref context);
+            // Checking again puts the refusal into the ACL LOG of the client's own node.
+            if (!ranHere && RefusalText.IsOfTransaction(remote.Span))
+                context.Users.RefusalOf(spec, arguments, session, CommandOrigin.Transaction);
             if (!ranHere)
                 executor.NoteRelayed(spec, arguments, session, reply);
             if (answer.Microseconds is { } microseconds)
