@@ -81,6 +81,9 @@ public sealed partial class Replica
             case KeysRead read:
                 Data.Reads.Receive(read);
                 break;
+            case KeysRestored restored:
+                Data.Restored.Receive(restored);
+                break;
             case ValuesRequest or ValuesReply:
                 Cold.Receive(message);
                 break;

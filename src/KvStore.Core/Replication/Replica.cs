@@ -278,6 +278,7 @@ public sealed partial class Replica : IDisposable
         Groups.Flush();
         _stream.PublishPending();
         _stream.Flush();
+        Data.Restored.Flush();
     }
 
     /// <inheritdoc/>
@@ -287,6 +288,7 @@ public sealed partial class Replica : IDisposable
     {
         _contents.Keyspace.Advance(NowMs);
         _contents.Keyspace.Uses.CountsFrequency = Data.CountsFrequency;
+        Data.Restored.ApplyArrived();
         if (Ready)
             _contents.Expiry.Final.Enforce();
     }

@@ -27,6 +27,12 @@ internal sealed unsafe class KeyUses(ulong seed)
     /// <summary>A clock that is set back by up to three days does not change the counters.</summary>
     private const uint SetBackUnits = 1 << 20;
 
+    /// <summary>Eight years: half of what the time can show, so that a restored key can grow older.</summary>
+    private const int MaxRestoredUnits = 1 << 30;
+
+    /// <summary>The same beside a counter: 24 days.</summary>
+    private const int MaxRestoredUnitsBesideCounter = 1 << (CounterShift - 1);
+
     private ulong _random = seed;
     private ulong _lastHash;
     private uint _now;
@@ -58,6 +64,19 @@ internal sealed unsafe class KeyUses(ulong seed)
             return false;
         key->LastAccess = _now;
         return true;
+    }
+
+    /// <summary>Takes the part of a past use that the policy needs. Without that part, the key counts as new.</summary>
+    public void Set(Record* key, PastUse use)
+    {
+        if (CountsFrequency)
+        {
+            key->LastAccess = _now - ((uint)(use.Frequency ?? FirstCount) << CounterShift);
+            return;
+        }
+        // Rounded up, so that the same whole seconds are read back.
+        var units = ((Math.Min(use.IdleSeconds ?? 0, int.MaxValue) * 1000) + (1 << UnitShift) - 1) >> UnitShift;
+        key->LastAccess = _now - (uint)Math.Min(units, _hasCounted ? MaxRestoredUnitsBesideCounter : MaxRestoredUnits);
     }
 
     /// <summary>For how long a key was not used. If the clock was set back since, it counts as just used.</summary>

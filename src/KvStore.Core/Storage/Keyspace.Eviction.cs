@@ -104,6 +104,13 @@ public sealed unsafe partial class Keyspace
             Uses.Touch(place.Key, place.Hash);
     }
 
+    /// <summary>Gives a restored key the use that it had on another server.</summary>
+    internal void SetUse(ReadOnlySpan<byte> key, PastUse use)
+    {
+        if (Find(key, out _) is var place && place.Key != null)
+            Uses.Set(place.Key, use);
+    }
+
     /// <summary>
     /// Begins a turn, and sets the time for accesses and for renewals that arrive late, in Unix milliseconds. What was
     /// read before is no longer valid.

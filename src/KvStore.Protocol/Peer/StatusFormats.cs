@@ -9,6 +9,7 @@ internal static class StatusFormats
 {
     private const int FixedBytes = 348;
     private const int Utf8BytesOfChar = 3;
+    private const int RestoredBytes = (2 * sizeof(int)) + (3 * sizeof(long));
 
     public static IReadOnlyList<ByteFormat<PeerMessage>> All { get; } =
     [
@@ -32,6 +33,9 @@ internal static class StatusFormats
             (byte)'%', Write, ReadRemoval, static m => FixedBytes + (m.Detail.Length * Utf8BytesOfChar)),
         new ByteFormat<PeerMessage, KeysRead>(
             (byte)'r', Write, ReadKeys, static m => m.Keys.Sum(static key => sizeof(int) + key.Length) + sizeof(int)),
+        new ByteFormat<PeerMessage, KeysRestored>(
+            (byte)'K', Write, ReadRestored,
+            static m => m.Keys.Sum(static k => RestoredBytes + k.Key.Length) + sizeof(int)),
         new ByteFormat<PeerMessage, GenerationClaim>((byte)'g', Write, ReadClaim, static _ => FixedBytes),
         new ByteFormat<PeerMessage, TermHistory>((byte)'^', Write, ReadTerms),
         new ByteFormat<PeerMessage, ForkNotice>(
@@ -158,6 +162,33 @@ internal static class StatusFormats
         foreach (ref var key in keys.AsSpan())
             key = from.Block().ToArray();
         return new KeysRead(keys);
+    }
+
+    // count, { key, version, idle seconds (8 bytes), frequency (4) }; -1 for what is unknown
+    private static void Write(ByteWriter to, KeysRestored message)
+    {
+        to.Int32(message.Keys.Count);
+        foreach (var (key, version, use) in message.Keys)
+        {
+            to.Block(key);
+            to.Version(version);
+            to.Int64(use.IdleSeconds ?? -1);
+            to.Int32(use.Frequency ?? -1);
+        }
+    }
+
+    private static KeysRestored ReadRestored(ref ByteReader from)
+    {
+        var keys = new RestoredKey[from.Count(RestoredBytes)];
+        foreach (ref var restored in keys.AsSpan())
+        {
+            var (key, version) = (from.Block().ToArray(), from.Stamp());
+            var (seconds, frequency) = (from.Int64(), from.Int32());
+            if (seconds < -1 || frequency is < -1 or > byte.MaxValue)
+                throw from.Malformed("an idle time or a frequency is out of range");
+            restored = new(key, version, new(seconds < 0 ? null : seconds, frequency < 0 ? null : (byte)frequency));
+        }
+        return new KeysRestored(keys);
     }
 
     private static void Write(ByteWriter to, WriteLimits limits)

@@ -145,6 +145,7 @@ public sealed class PeerCodecTests
         new TermHistory(new(1), [new(2, 3), new(4, 5)]),
         new ForkNotice(new(1), new(2), Number: 3),
         new KeysRead([[1, 2], []]),
+        new KeysRestored([new([1], new(2, new(3)), new(4, null)), new([], new(5, new(6)), new(null, 255))]),
         new UsersUpdate(new(1), DefinitionSet.Empty.With(DefinitionKind.Index, 2, ("i", "x\xff"))),
         new DefinitionsQuestion(new(1), Registry: 2, Number: 3, Definitions: 4),
         new DefinitionsStored(new(1), Registry: 2, Number: 3),

@@ -1,3 +1,4 @@
+using KvStore.Core.Memory;
 using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.Writes;
@@ -11,16 +12,17 @@ internal sealed class RecentReads(ReplicaContext context, Peers peers, Keyspace 
     /// <summary>The most that a tick reports: about a thousand keys. Those read often are in some report.</summary>
     private const int MaxBytes = 32 * 1024;
 
-    private List<byte[]> _keys = [];
+    private readonly HashSet<byte[]> _keys = new(BytesComparer.Instance);
     private int _bytes;
 
     public void Tick(bool isLimited)
     {
         if (_keys.Count > 0)
         {
-            context.Outbox.BroadcastAtOnce(new KeysRead(_keys));
-            (_keys, _bytes) = ([], 0);
+            context.Outbox.BroadcastAtOnce(new KeysRead([.. _keys]));
+            _keys.Clear();
         }
+        _bytes = 0;
 
         var evicts = isLimited
             && context.Settings.Eviction.Order() is EvictionOrder.LeastRecent or EvictionOrder.LeastFrequent;
@@ -32,6 +34,9 @@ internal sealed class RecentReads(ReplicaContext context, Peers peers, Keyspace 
         foreach (var key in read.Keys)
             keyspace.Touch(key);
     }
+
+    /// <summary>Leaves a key out of the next report.</summary>
+    public void Withdraw(byte[] key) => _keys.Remove(key);
 
     private void Add(ReadOnlySpan<byte> key)
     {

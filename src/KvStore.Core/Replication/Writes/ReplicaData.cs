@@ -23,6 +23,7 @@ public sealed class ReplicaData
         (_context, _contents, _stream) = (context, contents, stream);
         Writes = new(context, peers, contents, stream);
         Reads = new(context, peers, contents.Keyspace);
+        Restored = new(context, peers, contents.Keyspace, Writes.Scope, Reads);
     }
 
     /// <inheritdoc cref="ClientWrites"/>
@@ -35,6 +36,8 @@ public sealed class ReplicaData
     public LiveKeys Live => _contents.Live;
 
     internal RecentReads Reads { get; }
+
+    internal RestoredUses Restored { get; }
 
     /// <summary>The time of the current turn, in Unix milliseconds.</summary>
     public long NowMs => _context.NowMs;
@@ -51,6 +54,9 @@ public sealed class ReplicaData
 
     /// <summary>True under an LFU policy.</summary>
     public bool CountsFrequency => _context.Settings.Eviction.Order() == EvictionOrder.LeastFrequent;
+
+    /// <summary>Gives a storage key that was just written the use that it had on another server.</summary>
+    public void RestoreUse(byte[] key, PastUse use) => Restored.Add(key, use);
 
     /// <summary>While true, reads and writes do not count as uses for eviction.</summary>
     public bool IgnoresUses

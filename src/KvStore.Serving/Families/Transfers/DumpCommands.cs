@@ -39,13 +39,10 @@ internal static class DumpCommands
         context.Table.Types.OfKey(context.Keyspace, context[1], type).Dump(context.Keyspace, context[1], context.Reply);
     }
 
-    /// <summary>
-    /// <c>RESTORE key ttl payload [REPLACE] [ABSTTL] [IDLETIME seconds | FREQ frequency]</c>. The last two are checked,
-    /// and otherwise of no use here: a key that is restored counts as just used.
-    /// </summary>
+    /// <summary><c>RESTORE key ttl payload [REPLACE] [ABSTTL] [IDLETIME seconds | FREQ frequency]</c>.</summary>
     public static void Restore(ref CommandContext context)
     {
-        if (!TryOptions(ref context, out var replaces, out var isAbsolute))
+        if (!TryOptions(ref context, out var replaces, out var isAbsolute, out var use))
             return;
         if (!replaces && context.Keyspace.TypeOf(context[1]) != KeyType.None)
         {
@@ -78,12 +75,15 @@ internal static class DumpCommands
         var baseMs = timeToLive == 0 || isAbsolute ? 0 : context.Replica.Data.Live.StartOf(timeToLive);
         // A sum beyond all time is negative, and has passed, as in Redis.
         var expiresAtMs = unchecked(timeToLive + baseMs);
-        if (timeToLive != 0 && expiresAtMs <= context.Keyspace.NowMs)
+        var hasExpired = timeToLive != 0 && expiresAtMs <= context.Keyspace.NowMs;
+        if (hasExpired)
             context.Keyspace.Delete(context[1]);
         else if (value.Type == KeyType.String)
             context.Keyspace.SetCompact(context[1], value.Text, expiresAtMs);
         else
             context.Keyspace.Store(context[1], value.Type, value.Members, expiresAtMs, value.Deadlines);
+        if (use.IsKnown && !hasExpired)
+            context.Replica.Data.RestoreUse(new StorageKey(context.Session.Database, context[1]).ToArray(), use);
         context.Reply.Ok();
     }
 
@@ -121,10 +121,11 @@ internal static class DumpCommands
         return false;
     }
 
-    private static bool TryOptions(ref CommandContext context, out bool replaces, out bool isAbsolute)
+    private static bool TryOptions(ref CommandContext context, out bool replaces, out bool isAbsolute, out PastUse use)
     {
         replaces = false;
         isAbsolute = false;
+        use = default;
         var idleSeconds = -1L;
         var frequency = -1L;
         for (var i = 4; i < context.Count; i++)
@@ -156,6 +157,7 @@ internal static class DumpCommands
                 return false;
             }
         }
+        use = new(idleSeconds < 0 ? null : idleSeconds, frequency < 0 ? null : (byte)frequency);
         return true;
     }
 
