@@ -1,3 +1,5 @@
+using KvStore.Core.Storage;
+
 namespace KvStore.Migration.Import.Records;
 
 /// <summary>The database, name and expiry time of a record.</summary>
@@ -9,6 +11,9 @@ internal readonly ref struct RecordKey(int database, ReadOnlySpan<byte> name, lo
 
     /// <summary>Unix time in milliseconds; null if the key does not expire.</summary>
     public long? ExpiresAtMs { get; } = expiresAtMs;
+
+    /// <summary>Redis saves it in an RDB file under an LRU or LFU policy.</summary>
+    public PastUse Use { get; init; }
 }
 
 /// <summary>The types other than string.</summary>

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using KvStore.Commands.Values.Rdb;
+using KvStore.Core.Storage;
 using KvStore.Migration.Export;
 using KvStore.Migration.Import.Records;
 
@@ -54,6 +55,7 @@ internal sealed class RdbRecordReader(
     private readonly ArrayBufferWriter<byte> _key = new();
     private int _database;
     private long? _expiresAtMs;
+    private PastUse _use;
 
     /// <summary>Returns the offset after the checksum.</summary>
     public long ReadToEnd(ref ByteCursor input, long fileLength)
@@ -93,8 +95,8 @@ internal sealed class RdbRecordReader(
             throw DamagedInputException.AtByte(file.RecordStart, $"a key is longer than {budget.MaxLength} bytes");
         if (mapDeadline is not null && _expiresAtMs is { } deadlineMs)
             _expiresAtMs = mapDeadline(deadlineMs);
-        var key = new RecordKey(_database, _key.WrittenSpan, _expiresAtMs);
-        _expiresAtMs = null;
+        var key = new RecordKey(_database, _key.WrittenSpan, _expiresAtMs) { Use = _use };
+        (_expiresAtMs, _use) = (null, default);
         if (ForeignValues.CanSkip(format))
             sink.Skip(key, $"{SkipReason.UnsupportedType} {ForeignValues.Skip(ref input)}");
         else
@@ -115,10 +117,13 @@ internal sealed class RdbRecordReader(
                 _database = (int)Math.Min(RdbText.ReadLength(ref input), int.MaxValue);
                 break;
             case Frequency:
-                input.Byte();
+                _use = _use with { Frequency = input.Byte() };
                 break;
-            case IdleTime or DatabaseSizes or SlotSizes:
-                for (var left = format.Type switch { IdleTime => 1, DatabaseSizes => 2, _ => 3 }; left > 0; left--)
+            case IdleTime:
+                _use = _use with { IdleSeconds = (long)Math.Min(RdbText.ReadLength(ref input), int.MaxValue) };
+                break;
+            case DatabaseSizes or SlotSizes:
+                for (var left = format.Type == DatabaseSizes ? 2 : 3; left > 0; left--)
                     RdbText.ReadLength(ref input);
                 break;
             case EnterpriseIdleTime or EnterpriseSlot:

@@ -15,7 +15,7 @@ internal sealed partial class KeyWriter
     private const long LongestImportMs = 24 * 60 * 60 * 1000;
 
     // The collection between Begin and End.
-    private (int Database, byte[] Name, long? ExpiresAtMs, CollectionKind Kind) _key;
+    private (int Database, byte[] Name, long? ExpiresAtMs, CollectionKind Kind, PastUse Use) _key;
     private MemberBuffer? _members;
     private StreamBuffer? _stream;
     private ILargeKey? _large;
@@ -26,12 +26,12 @@ internal sealed partial class KeyWriter
 
     private KeyPublisher Publisher => _publisher ??= _pipeline.OpenPublisher(text => OnWarning?.Invoke(text));
 
-    private RecordKey Key => new(_key.Database, _key.Name, _key.ExpiresAtMs);
+    private RecordKey Key => new(_key.Database, _key.Name, _key.ExpiresAtMs) { Use = _key.Use };
 
     /// <inheritdoc/>
     public void Begin(RecordKey key, CollectionKind kind)
     {
-        _key = (_options.Database ?? key.Database, key.Name.ToArray(), key.ExpiresAtMs, kind);
+        _key = (_options.Database ?? key.Database, key.Name.ToArray(), key.ExpiresAtMs, kind, key.Use);
         _skipReason = ReasonToSkip(key, valueBytes: 0);
         (_isLarge, _shortLived) = (false, 0);
         _members = kind == CollectionKind.Stream ? null : new MemberBuffer(kind);

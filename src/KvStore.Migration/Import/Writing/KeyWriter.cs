@@ -50,7 +50,9 @@ internal sealed partial class KeyWriter : IRecordSink, IDisposable
         // Unlike SET, RESTORE and APPEND store no long runs of zeros.
         var isSparse = _target.MayRestore && value.Length <= MaxValueBytes && Chunks.IsSparse(value);
         var isLong = value.Length > MaxValueBytes || ExceedsAdvice(value.Length);
-        if (isSparse && !isLong && DumpPayload.OfString(value) is var payload && payload.Length <= _target.MaxPayloadBytes)
+        var needsRestore = isSparse || (_target.MayRestore && key.Use.IsKnown);
+        if (needsRestore && !isLong && DumpPayload.OfString(value) is var payload
+            && payload.Length <= _target.MaxPayloadBytes)
         {
             Dump(key, payload);
             return;
@@ -81,10 +83,15 @@ internal sealed partial class KeyWriter : IRecordSink, IDisposable
     {
         if (!ShouldWrite(key, payload.Length))
             return;
-        _pipeline.Begin("RESTORE"u8, key.Name, _options.Replaces ? 4 : 3, _onWritten);
+        _pipeline.Begin("RESTORE"u8, key.Name, (key.Use.IsKnown ? 5 : 3) + (_options.Replaces ? 1 : 0), _onWritten);
         _pipeline.Add(key.ExpiresAtMs ?? 0);
         _pipeline.Add(payload);
         _pipeline.Add("ABSTTL"u8);
+        if ((key.Use.Frequency ?? key.Use.IdleSeconds) is { } number)
+        {
+            _pipeline.Add(key.Use.Frequency is null ? "IDLETIME"u8 : "FREQ"u8);
+            _pipeline.Add(number);
+        }
         if (_options.Replaces)
             _pipeline.Add("REPLACE"u8);
         _pipeline.SendIfFull();

@@ -45,6 +45,29 @@ public sealed class RdbRecordTests
     }
 
     [Fact]
+    public async Task An_idle_time_applies_to_the_next_key_only()
+    {
+        using var server = new StoreServer();
+
+        var file = FileOf($"\u00F8\u0021{Key}\u00F8\u0022\u0002\u0001s\u0001\u0001m\0\u0001n\u0001v");
+        (await server.ImportAsync(file, "--format", "rdb")).ShouldBe(0);
+
+        "k s n".Split(' ').Select(key => server.Call("OBJECT", "IDLETIME", key).Integer).ShouldBe([33, 34, 0]);
+    }
+
+    [Fact]
+    public async Task A_frequency_is_imported_with_its_key()
+    {
+        using var server = new StoreServer();
+        string[] sent = [];
+        server.Intercept = words => (sent = words)[0] == "RESTORE" ? "+OK\r\n" : null;
+
+        (await server.ImportAsync(FileOf($"\u00F9\u00C8{Key}"), "--format", "rdb", "--replace")).ShouldBe(0);
+
+        sent[4..].ShouldBe(["ABSTTL", "FREQ", "200", "REPLACE"]);
+    }
+
+    [Fact]
     public async Task Search_indexes_are_reported_as_not_imported() =>
         (await RecordedKeys.OfFileAsync(FileOf("\u00F7\u0081\u007E\u00DF\u00E2\u009D\u00D7\u00B1\u00D0\u0000\0")))
             .ShouldBe([$"0/ft_index0 skipped: {SkipReason.SearchIndexes}"]);
