@@ -2,6 +2,7 @@ using System.Globalization;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Modules;
+using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
@@ -23,7 +24,7 @@ internal static class BloomCommands
 
     public static void Reserve(ref CommandContext context)
     {
-        var options = new BloomOptions();
+        var options = new BloomOptions(context.Defaults);
         if (options.ReadReserve(in context) is { } error)
         {
             context.Reply.Error(error);
@@ -39,13 +40,14 @@ internal static class BloomCommands
         context.Reply.Ok();
     }
 
-    public static void Add(ref CommandContext context) => AddFrom(in context, 2, new(), isArray: false);
+    public static void Add(ref CommandContext context) => AddFrom(in context, 2, new(context.Defaults), isArray: false);
 
-    public static void MultiAdd(ref CommandContext context) => AddFrom(in context, 2, new(), isArray: true);
+    public static void MultiAdd(ref CommandContext context) =>
+        AddFrom(in context, 2, new(context.Defaults), isArray: true);
 
     public static void Insert(ref CommandContext context)
     {
-        var options = new BloomOptions();
+        var options = new BloomOptions(context.Defaults);
         if (options.ReadInsert(in context, out var first) is { } error)
             context.Reply.Error(error);
         else
@@ -106,14 +108,20 @@ internal static class BloomCommands
         }
     }
 
-    /// <summary>Opens the key. A missing one has our own kind.</summary>
+    /// <summary>Opens the key. A missing one has the kind that a new filter gets.</summary>
     /// <exception cref="WrongTypeException">It is no Bloom filter.</exception>
     public static MemberWriter Open(ref readonly CommandContext context, out byte kind)
     {
         var members = context.Keyspace.Collections(KeyType.Module).Open(context[1]);
-        kind = Math.Max(BloomMembers.Kind, ModuleMembers.KindOf(members.Members()));
+        kind = ModuleMembers.KindOf(members.Members());
+        if (kind < BloomMembers.Kind)
+            kind = CreatesRedisLayout(in context) ? RedisBloomModule.MemberKind : BloomMembers.Kind;
         return kind <= RedisBloomModule.MemberKind ? members : throw new WrongTypeException();
     }
+
+    // Nodes before that protocol cannot read such a filter.
+    private static bool CreatesRedisLayout(ref readonly CommandContext context) =>
+        context.Defaults.UsesRedisLayout && context.Facts.Protocol >= ProtocolVersion.OneRedis;
 
     private static FilterFigures? Describe(ref readonly CommandContext context)
     {

@@ -61,7 +61,7 @@ internal readonly ref struct BloomHeader(ReadOnlySpan<byte> bytes)
         Span<byte> start = stackalloc byte[LayersAt];
         start.Clear();
         WriteDoubleLittleEndian(start[RateAt..], Math.Min(options.Rate, BloomOptions.MaxRate));
-        WriteUInt16LittleEndian(start[ExpansionAt..], (ushort)options.Expansion);
+        WriteUInt16LittleEndian(start[ExpansionAt..], (ushort)(options.Scales ? options.Expansion : 0));
         return new BloomHeader(start).WithLayer(options.Capacity)!;
     }
 

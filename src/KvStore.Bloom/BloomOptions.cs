@@ -1,28 +1,33 @@
 using System.Runtime.InteropServices;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Values;
+using KvStore.Commands.Views.Settings;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Bloom;
 
-/// <summary>The parameters of a new filter. The defaults, limits and errors are RedisBloom's.</summary>
+/// <summary>The parameters of a new filter. The limits and errors are RedisBloom's.</summary>
 [StructLayout(LayoutKind.Auto)]
-internal struct BloomOptions()
+internal struct BloomOptions(ModuleDefaults defaults)
 {
     /// <summary>A higher rate is lowered to this one.</summary>
-    public const double MaxRate = 0.25;
+    public const double MaxRate = ModuleDefaults.MaxErrorRate;
 
-    private const long MaxCapacity = 1L << 30;
-    private const long MaxExpansion = 32_768;
+    private const long MaxCapacity = ModuleDefaults.MaxCapacity;
+    private const long MaxExpansion = ModuleDefaults.MaxExpansion;
 
-    public double Rate = 0.01;
+    public double Rate = defaults.BloomErrorRate;
 
-    public long Capacity = 100;
+    public long Capacity = defaults.BloomCapacity;
 
-    /// <summary>The factor between the capacities of two layers; 0 if the filter does not scale.</summary>
-    public long Expansion = 2;
+    /// <summary>The factor between two layers. Redis also stores it if the filter does not scale.</summary>
+    public long Expansion = defaults.BloomExpansion;
 
     public bool MustExist;
+
+    private bool _isFixed = defaults.BloomExpansion == 0;
+
+    public readonly bool Scales => !_isFixed && Expansion > 0;
 
     private readonly bool IsRateValid => Rate is > 0 and < 1;
 
@@ -43,13 +48,11 @@ internal struct BloomOptions()
             return "ERR bad capacity";
         if (!IsCapacityValid)
             return $"ERR capacity must be in the range [1, {MaxCapacity}]";
-        var isFixed = Find(in context, "NONSCALING"u8) is not null;
-        if (isFixed)
-            Expansion = 0;
+        _isFixed |= Find(in context, "NONSCALING"u8) is not null;
         return Find(in context, "EXPANSION"u8) is not { } at ? null
             : at + 1 == context.Count ? "ERR no expansion"
             : !AsciiInteger.TryParse(context[at + 1], out Expansion) ? "ERR bad expansion"
-            : isFixed && Expansion != 0 ? "Nonscaling filters cannot expand"
+            : _isFixed && Expansion != 0 ? "Nonscaling filters cannot expand"
             : IsExpansionValid ? null
             : $"ERR expansion must be in the range [0, {MaxExpansion}]";
     }
@@ -57,18 +60,16 @@ internal struct BloomOptions()
     /// <summary>Reads the options of BF.INSERT, and returns an error or null.</summary>
     public string? ReadInsert(ref readonly CommandContext context, out int firstItem)
     {
-        var (at, isFixed, error) = (2, false, (string?)null);
+        var (at, error) = (2, (string?)null);
         for (; error is null && at < context.Count && !context.Is(at, "ITEMS"u8); at++)
         {
             if (context.Is(at, "NOCREATE"u8))
                 MustExist = true;
             else if (context.Is(at, "NONSCALING"u8))
-                isFixed = true;
+                _isFixed = true;
             else
                 error = ReadPair(in context, at++);
         }
-        if (isFixed)
-            Expansion = 0;
         firstItem = at + 1;
         return error ?? (firstItem < context.Count ? null : Errors.WrongArity(context.Spec));
     }

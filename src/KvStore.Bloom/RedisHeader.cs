@@ -52,7 +52,7 @@ internal readonly ref struct RedisHeader(ReadOnlySpan<byte> bytes)
 
     public static byte[] Create(BloomOptions options)
     {
-        var scales = options.Expansion > 0;
+        var scales = options.Scales;
         var start = Start(ExactSize | WideHashes | (scales ? 0 : NonScaling), (uint)options.Expansion);
         // With this floor, no capacity that the options allow is beyond the limits.
         var rate = Math.Clamp(options.Rate, 1e-300, BloomOptions.MaxRate) / (scales ? 2 : 1);

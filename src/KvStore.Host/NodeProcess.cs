@@ -68,6 +68,7 @@ internal static class NodeProcess
             {
                 ConfigurationFile = arguments.ConfigFile is { } path ? Path.GetFullPath(path) : null,
                 TranslateRewrite = chosen.IsRedis ? TuningDirectives.ToDirective : null,
+                RedisDifferences = chosen.Differences,
                 Heap = ProcessHeap.Current,
                 // This process has no actors of a user that could subscribe to the mutations.
                 Replica = settings.Replica with { PublishesAlone = false },

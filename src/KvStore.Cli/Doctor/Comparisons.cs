@@ -1,4 +1,5 @@
 using KvStore.Commands.Views.Health;
+using KvStore.Commands.Views.Settings;
 
 namespace KvStore.Cli.Doctor;
 
@@ -19,6 +20,7 @@ internal static class Comparisons
         .. nodes.GroupBy(static n => n.Info["group"], StringComparer.Ordinal)
             .SelectMany(static group => OfSettings([.. group], GroupSettings).Concat(OfVoters(group))),
         .. OfSettings(nodes, ClusterSettings),
+        .. OfModules(nodes),
         .. OfVersions(nodes),
     ];
 
@@ -47,6 +49,17 @@ internal static class Comparisons
         where values is not null
         select new Concern("settings", $"{setting} differs: {values}",
             "configure one value, and restart the nodes that had another, one at a time");
+
+    // The leader's values apply, so a failover would change what new series and filters get.
+    private static IEnumerable<Concern> OfModules(IReadOnlyList<NodeReport> nodes) =>
+        from setting in ModuleDefaults.Paths
+        let values = Differences(nodes, setting.Path)
+        where values is not null
+        select new Concern("settings", $"{setting.Path} differs: {values}",
+            $"give all nodes one value with CONFIG SET {setting.Name}")
+        {
+            IsAdvice = setting.Name == ModuleDefaults.LayoutName,
+        };
 
     private static IEnumerable<Concern> OfVersions(IReadOnlyList<NodeReport> nodes)
     {

@@ -8,6 +8,7 @@ using KvStore.Commands.Views.Modules;
 using KvStore.Commands.Views.Settings;
 using KvStore.Commands.Views.Statistics;
 using KvStore.Commands.Views.Types;
+using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution;
@@ -68,6 +69,8 @@ public ref struct CommandContext
 
     internal readonly EncodingLimits Encodings => Host.Encodings;
 
+    internal readonly ModuleDefaults Defaults => Host.Defaults;
+
     internal readonly CheckedStreams CheckedStreams => Host.CheckedStreams;
 
     internal readonly ModuleCaches Caches => Host.Caches;
@@ -120,6 +123,19 @@ public ref struct CommandContext
     {
         Reply.Error(error);
         Host.OnLimitExceeded(error);
+    }
+
+    /// <summary>
+    /// Notes that a write to one key changes another, which the command does not name. A rebalance then asks for the
+    /// pins that keep the two together.
+    /// </summary>
+    internal readonly void NoteCrossing(ReadOnlySpan<byte> key, ReadOnlySpan<byte> other)
+    {
+        var (groups, nowMs) = (Host.Replica.Groups, Host.Replica.ElapsedMs);
+        if (groups.IsRouting || Slot.OfKey(key) == Slot.OfKey(other))
+            return;
+        groups.Crossings.Note(Spec.Name, Keyspace.Database, key, nowMs);
+        groups.Crossings.Note(Spec.Name, Keyspace.Database, other, nowMs);
     }
 
     internal void Point(RequestArguments arguments) => _arguments = arguments;

@@ -27,6 +27,8 @@ internal abstract class CommandHost
 
     public required EncodingLimits Encodings { get; init; }
 
+    public ModuleDefaults Defaults { get; } = new();
+
     public required CheckedStreams CheckedStreams { get; init; }
 
     public required ModuleCaches Caches { get; init; }

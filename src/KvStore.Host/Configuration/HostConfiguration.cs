@@ -88,7 +88,7 @@ internal static partial class HostConfiguration
         if (ignoresVariables && image?.NamesOfRestrictions is [_, ..] names)
             redis.Warnings.Add($"these variables are ignored, because kv.clients is set: {string.Join(", ", names)}");
         var all = line.WithFallback(redis.OfFlags).WithFallback(outside).WithFallback(redis.OfFile);
-        return new UserSettings(all.WithNumberedLists(), redis.Warnings, isRedis);
+        return new UserSettings(all.WithNumberedLists(), redis.Warnings, isRedis) { Differences = redis.Differences };
     }
 
     private static void AddFlags(

@@ -2,7 +2,7 @@ namespace KvStore.Host.RedisConf;
 
 /// <summary>
 /// The directives of Redis and Valkey. Any other name stops the start, because it may be a mistyped
-/// <c>requirepass</c>. Families that only tune those servers are known by their prefixes, which covers newer releases.
+/// <c>requirepass</c>. Families are known by their prefixes, which covers newer releases.
 /// </summary>
 internal static class DirectiveNames
 {

@@ -146,7 +146,17 @@ internal sealed class ImageDirectives(ImageVariables variables, string root = "/
     }
 
     private IEnumerable<Directive> WithFlags(IEnumerable<Directive> ofCommand) =>
-        [.. Flags("REDIS_EXTRA_FLAGS"), .. ofCommand, .. Flags("REDIS_ARGS"), .. Flags("VALKEY_EXTRA_FLAGS")];
+    [
+        .. Modules(), .. Flags("REDIS_EXTRA_FLAGS"), .. ofCommand, .. Flags("REDIS_ARGS"),
+        .. Flags("VALKEY_EXTRA_FLAGS"),
+    ];
+
+    // Redis Stack's image passes these to its modules.
+    private IEnumerable<Directive> Modules() =>
+        from module in (string[])["REDISTIMESERIES", "REDISBLOOM", "REDISEARCH"]
+        let variable = variables.Find($"{module}_ARGS")
+        where variable is not null
+        select variable.Means("loadmodule", [module, .. variable.Words]);
 
     private IEnumerable<Directive> Flags(string name)
     {

@@ -17,9 +17,8 @@ internal static class RedisConfiguration
         NetworkDirectives.Translate(conf, UserDirectives.Translate(conf));
         StorageDirectives.Translate(conf);
         TuningDirectives.Translate(conf);
-        var ignored = conf.Remaining.Select(static d => d.Name).Distinct(StringComparer.Ordinal).ToList();
-        if (ignored.Count > 0)
-            conf.Warnings.Add($"these directives of Redis have no effect here: {string.Join(", ", ignored)}");
+        ModuleDirectives.Translate(conf);
+        IgnoredDirectives.Report(conf);
         return conf;
     }
 }

@@ -57,7 +57,8 @@ internal static class StorageDirectives
             return;
         var log = !isTakenOver && !FirstImport.MayExist(manifest) && File.Exists(single) ? single : manifest;
         conf.Set("kv.import.aof", log, appendOnly);
-        if (FirstImport.MayExist(log) && conf.Take("aof-load-truncated") is { IsYes: false } strict)
+        conf.ImportsAof = FirstImport.MayExist(log);
+        if (conf.ImportsAof && conf.Take("aof-load-truncated") is { IsYes: false } strict)
             throw strict.Error("is not supported: check the AOF with redis-check-aof, then remove this directive");
         if (!isTakenOver && !FirstImport.MayExist(log) && File.Exists(snapshot))
             conf.Warn(appendOnly, $"finds no AOF and, as in Redis, does not load {snapshot}; \"kv import\" reads it");

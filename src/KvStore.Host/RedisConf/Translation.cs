@@ -29,6 +29,12 @@ internal sealed class Translation(DirectiveReader source, HoconObject native, bo
 
     public List<string> Warnings { get; } = [];
 
+    /// <summary>The warnings about other data or replies than Redis would give, which the doctor repeats.</summary>
+    public List<string> Differences { get; } = [];
+
+    /// <summary>True if there is an AOF that a new node would replay.</summary>
+    public bool ImportsAof { get; set; }
+
     /// <summary>The directives that nothing has taken.</summary>
     public IEnumerable<Directive> Remaining => source.Directives.Where(d => !_taken.Contains(d.Name));
 
@@ -72,6 +78,12 @@ internal sealed class Translation(DirectiveReader source, HoconObject native, bo
     }
 
     public void Warn(Directive cause, string predicate) => Warnings.Add(cause.Error(predicate).Message);
+
+    public void WarnOfDifference(Directive cause, string predicate)
+    {
+        Warn(cause, predicate);
+        Differences.Add(Warnings[^1]);
+    }
 
     /// <summary>Resolves a path as Redis does. An empty one stays empty.</summary>
     public string FullPath(string path) => path.Length == 0 ? "" : Path.GetFullPath(path, source.Folder);

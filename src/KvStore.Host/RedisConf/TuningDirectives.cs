@@ -39,9 +39,9 @@ internal static class TuningDirectives
         }
         if (conf.Take("maxmemory-policy") is { } policy
             && policy.Text.EndsWith("-lrm", StringComparison.OrdinalIgnoreCase))
-            conf.Warn(policy, "evicts the least recently used keys instead, so reads also keep a key");
+            conf.WarnOfDifference(policy, "evicts the least recently used keys instead, so reads also keep a key");
         if (conf.Take("notify-keyspace-events") is { } events && EventClasses(events) != events.Text)
-            conf.Warn(events, $"ignores the classes '{MissingEventClasses}', whose events are never published");
+            conf.WarnOfDifference(events, $"ignores the classes '{MissingEventClasses}', which are never published");
         if (conf.Take("databases") is { } databases && Databases(databases) != databases.Number())
             conf.Warn(databases, $"gives {Databases(databases)} databases, because there are from 16 to 1,024");
         foreach (var limits in conf.TakeAll("client-output-buffer-limit"))
@@ -53,7 +53,7 @@ internal static class TuningDirectives
                 continue;
             // Redis allows wider ranges, and none of these is worth a failed start.
             if (StartSettings.Check(directive.Name, directive.Text) is { } why)
-                conf.Warn(directive, $"is ignored: {why}");
+                conf.WarnOfDifference(directive, $"is ignored: {why}");
             else
                 accepted.Add(directive);
         }
@@ -66,7 +66,7 @@ internal static class TuningDirectives
     public static string? ToDirective(string line)
     {
         var parts = line.Split(" = ", 2);
-        return Array.Find(Table, row => row.Path == parts[0]).Name is { } name
+        return (Array.Find(Table, row => row.Path == parts[0]).Name ?? ModuleDirectives.NameOf(parts[0])) is { } name
             ? $"{name} {(name is "timeout" or "min-replicas-max-lag" ? parts[1].TrimEnd('s') : parts[1])}"
             : null;
     }
@@ -90,7 +90,7 @@ internal static class TuningDirectives
             if (group is not [var kind, var hard, var soft, var seconds])
                 throw limits.Error("takes a class, two sizes and a number of seconds");
             if (kind == "normal" && (hard, soft) is not ("0", "0"))
-                conf.Warn(limits, "is ignored for normal clients, which kv.limits.reply and kv.limits.buffers bound");
+                conf.WarnOfDifference(limits, "is ignored for normal clients; see kv.limits.reply and buffers");
             if (kind != "pubsub")
                 continue;
             conf.Set("kv.limits.subscriber", Limit(hard), limits);

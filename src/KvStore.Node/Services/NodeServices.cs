@@ -76,6 +76,7 @@ internal sealed class NodeServices : IDisposable
         _notifier = new(Commands, Messages.Subscriptions, _replica, keyEvents) { Events = settings.KeyspaceEvents };
         _notifier.OtherGroups = Messages.OtherGroups;
         RuntimeSettings.Apply(settings, Commands.ReplicaMinimum);
+        RuntimeSettings.Apply(settings, Commands.Defaults);
         StartSettings.Apply(Commands, settings.InitialValues);
         _settings = Commands.ShareSettings();
         _settings.Overridden = setting => log.Overridden(setting.Name, setting.Value);
@@ -163,6 +164,7 @@ internal sealed class NodeServices : IDisposable
         {
             RuntimeSettings.Apply(settings, _node.Clients, _replica, _notifier);
             RuntimeSettings.Apply(settings, Commands.ReplicaMinimum);
+            RuntimeSettings.Apply(settings, Commands.Defaults);
         });
         Commands.Tracking.MaxKeys = settings.TrackedKeys;
     }

@@ -71,6 +71,13 @@ internal static class RuntimeSettings
         minimum.MaxLagSeconds = (int)Math.Ceiling(settings.MinReplicasMaxLag.TotalSeconds);
     }
 
+    /// <summary>Takes over the parameters of new series and filters.</summary>
+    public static void Apply(NodeSettings settings, ModuleDefaults defaults)
+    {
+        foreach (var (name, value) in settings.ModuleValues)
+            defaults[name].Change(value);
+    }
+
     private static IEnumerable<Setting> OfGateway(
         NodeSettings settings, NodeEndpoints endpoints, ClientRegistry clients) =>
     [

@@ -74,7 +74,7 @@ internal sealed class StatusReporter(
         };
 
     /// <summary>Writes <c>INFO doctor</c> from a new report.</summary>
-    public void AppendDoctor(InfoText info) => upkeep.AppendInfo(info, Report(last: null));
+    public void AppendDoctor(InfoText info) => upkeep.AppendInfo(info, Report(last: null), commands.Defaults);
 
     private ClientFigures Clients()
     {

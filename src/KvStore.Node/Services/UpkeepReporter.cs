@@ -1,3 +1,5 @@
+using KvStore.Commands.Views.Health;
+using KvStore.Commands.Views.Settings;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
@@ -46,7 +48,7 @@ internal sealed class UpkeepReporter(NodeEnvironment node, Replica replica, ISer
     }
 
     /// <summary>Writes the values that <c>kv doctor</c> compares between nodes, and this node's concerns.</summary>
-    public void AppendInfo(InfoText info, NodeStatus status)
+    public void AppendInfo(InfoText info, NodeStatus status, ModuleDefaults defaults)
     {
         var settings = replica.Administration.Settings;
         info.Field("wall_clock_ms", node.Time.GetUtcNow().ToUnixTimeMilliseconds());
@@ -57,11 +59,16 @@ internal sealed class UpkeepReporter(NodeEnvironment node, Replica replica, ISer
         info.Field("kv.consistency.voters", settings.LeastVoters);
         info.Field("stored_voters", replica.Status.Registry.Floor.Voters);
         info.Field("kv.replication-factor", settings.Group.ReplicationFactor);
+        foreach (var setting in defaults.Settings)
+            info.Field(setting.Path!, setting.Value.Length > 0 ? setting.Value : "none");
         if (status.Data.Cold is { LimitBytes: > 0 } cold)
             info.Field("cold_values", cold.Summary);
         status = status with { Upkeep = status.Upkeep with { DamagedKeys = DamagedKeys() } };
-        ConcernFields.Write(info, Concerns.OfReadiness(status).Concat(Concerns.All(status)));
+        ConcernFields.Write(info, Concerns.OfReadiness(status).Concat(Concerns.All(status)).Concat(OfDirectives()));
     }
+
+    private IEnumerable<Concern> OfDirectives() => node.Settings.RedisDifferences.Select(static difference =>
+        new Concern("redis-conf", difference, "if your application can do without it, remove it") { IsAdvice = true });
 
     private string Eviction => replica.Administration.Settings.Eviction.Name();
 

@@ -107,6 +107,12 @@ public sealed record NodeSettings
     /// <summary>Puts a line of CONFIG REWRITE into the syntax of that file, or drops it. Null for HOCON.</summary>
     public Func<string, string?>? TranslateRewrite { get; init; }
 
+    /// <summary>Sentences about the directives of Redis that would give other data or replies there.</summary>
+    public IReadOnlyList<string> RedisDifferences { get; init; } = [];
+
+    /// <summary><c>kv.time-series</c>, <c>kv.bloom</c> and <c>kv.cuckoo</c>, under Redis's names.</summary>
+    public IReadOnlyList<(string Name, string Value)> ModuleValues { get; init; } = [];
+
     /// <summary><c>kv.config-set</c>: initial values of settings, under Redis's names.</summary>
     public IReadOnlyList<(string Name, string Value)> InitialValues { get; init; } = [];
 

@@ -32,6 +32,11 @@ public static class SettingValues
         static text => int.TryParse(text, NumberStyles.Integer, CultureInfo.InvariantCulture, out var n) ? n : null,
         "a whole number");
 
+    /// <summary>Reads any single value.</summary>
+    /// <exception cref="NodeSettingsException">It is missing, or a list or an object.</exception>
+    internal static string ReadText(this Config config, string path) =>
+        TextOf(config, path) ?? throw new NodeSettingsException($"{path} must be a single value.");
+
     private static T Read<T>(Config config, string path, Func<string, T?> parse, string expected)
         where T : struct
     {

@@ -78,7 +78,7 @@ public sealed class CommandParts
         [
             .. CommonSettings.Of(
                 Statistics.SlowLog, Statistics.LargeRequests, Statistics.LargeReplies, Statistics.Latency),
-            .. Host.Encodings.Settings, Tracking.Setting, .. views.Settings,
+            .. Host.Encodings.Settings, .. Defaults.Settings, Tracking.Setting, .. views.Settings,
             .. LongScripts.Settings, .. ReplicaMinimum.Settings,
             new("databases", () => $"{views.Databases.Recount()}"),
             Setting.Number("search-timeout", 1, MaxSearchTimeoutMs, () => SearchTimeoutMs, v => SearchTimeoutMs = v)
@@ -136,6 +136,9 @@ public sealed class CommandParts
 
     /// <summary>The peers that a write needs.</summary>
     public ReplicaMinimum ReplicaMinimum { get; }
+
+    /// <summary>The parameters of new series and filters.</summary>
+    public ModuleDefaults Defaults => Host.Defaults;
 
     /// <summary>The indexes, whose code is loaded with the first one; null for a store without a node.</summary>
     public Lazy<ISearch>? Search { get; set; }

@@ -11,16 +11,13 @@ internal static class CuckooCommands
     public const string NotFound = "ERR not found";
     public const string KeyExists = "ERR item exists";
 
-    /// <summary>Redis's default. A lookup reads all layers, so a filter with so many takes no items.</summary>
-    private const int MaxLayers = 32;
-
     // What Redis counts in the size for the structures of a filter and of a layer.
     private const int FilterOverheadBytes = 40;
     private const int LayerOverheadBytes = 16;
 
     public static void Reserve(ref CommandContext context)
     {
-        var options = new CuckooOptions();
+        var options = new CuckooOptions(context.Defaults);
         if (options.ReadReserve(in context) is { } error)
         {
             context.Reply.Error(error);
@@ -136,7 +133,7 @@ internal static class CuckooCommands
     private static void AddOne(ref readonly CommandContext context, bool ifAbsent)
     {
         var filter = Open(in context);
-        if (Prepare(ref filter, new()) is { } error)
+        if (Prepare(ref filter, new(context.Defaults), context.Defaults.CuckooMaxLayers) is { } error)
         {
             context.Reply.Error(error);
         }
@@ -153,10 +150,10 @@ internal static class CuckooCommands
 
     private static void AddMany(ref readonly CommandContext context, bool ifAbsent)
     {
-        var (options, reply) = (new CuckooOptions(), context.Reply);
+        var (options, reply) = (new CuckooOptions(context.Defaults), context.Reply);
         var error = options.ReadInsert(in context, out var first);
         var filter = error is null ? Open(in context) : default;
-        if ((error ?? Prepare(ref filter, options)) is { } refusal)
+        if ((error ?? Prepare(ref filter, options, context.Defaults.CuckooMaxLayers)) is { } refusal)
         {
             reply.Error(refusal);
             return;
@@ -174,10 +171,10 @@ internal static class CuckooCommands
     }
 
     // Creates a missing filter. Returns why the filter takes no items, or null.
-    private static string? Prepare(ref CuckooBlocks filter, CuckooOptions options)
+    private static string? Prepare(ref CuckooBlocks filter, CuckooOptions options, long maxLayers)
     {
         if (filter.Header.Exists)
-            return filter.Header.Layers < MaxLayers ? null : "Maximum expansions reached";
+            return filter.Header.Layers < maxLayers ? null : "Maximum expansions reached";
         if (options.MustExist)
             return NotFound;
         filter.Header = options.Header;

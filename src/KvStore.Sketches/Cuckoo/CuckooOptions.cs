@@ -1,20 +1,28 @@
 using System.Numerics;
 using System.Runtime.InteropServices;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Views.Settings;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Sketches.Cuckoo;
 
-/// <summary>The parameters of a new filter. The defaults, limits and errors are RedisBloom's.</summary>
+/// <summary>The parameters of a new filter. The limits and errors are RedisBloom's.</summary>
 [StructLayout(LayoutKind.Auto)]
-internal struct CuckooOptions()
+internal struct CuckooOptions(ModuleDefaults defaults)
 {
-    private const long MaxCapacity = 1L << 30;
+    private const long MaxCapacity = ModuleDefaults.MaxCapacity;
 
-    private long _capacity = 1_024;
-    private long _bucketSize = 2;
-    private long _maxIterations = 20;
-    private long _expansion = 1;
+    // Nodes apply the two settings in any order, so neither can refuse the other.
+    private long _capacity = Math.Max(defaults.CuckooCapacity, 2 * defaults.CuckooBucketSize);
+    private long _bucketSize = defaults.CuckooBucketSize;
+    private long _maxIterations = defaults.CuckooIterations;
+    private long _expansion = defaults.CuckooExpansion;
+
+    /// <summary>With Redis's own defaults.</summary>
+    public CuckooOptions()
+        : this(new ModuleDefaults())
+    {
+    }
 
     public bool MustExist { get; private set; }
 

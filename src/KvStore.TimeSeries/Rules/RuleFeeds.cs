@@ -19,7 +19,10 @@ internal struct RuleFeeds
         var compactions = Compactions.Of(new(context.Keyspace, context[key].ToArray()), in context);
         _bySource[compactions.Source.Key] = feeds = [];
         foreach (var (destination, rule) in compactions.PruneToInForce())
+        {
+            context.NoteCrossing(context[key], destination.Key);
             feeds.Add(_byDestination[destination.Key] = new(compactions, destination, rule));
+        }
         return feeds;
     }
 

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using KvStore.Commands.Views.Settings;
 
 namespace KvStore.TimeSeries.Storage;
 
@@ -19,8 +20,14 @@ internal enum DuplicatePolicy : byte
 internal readonly record struct SeriesHeader(
     long RetentionMs, long IgnoredMs, double IgnoredChange, int ChunkBytes, DuplicatePolicy Policy, byte Uncompressed)
 {
+    /// <summary>For a series whose header is missing.</summary>
     public static SeriesHeader Default => new(0, 0, 0, 4096, DuplicatePolicy.Block, 0);
 
     public bool IsValid =>
         RetentionMs >= 0 && IgnoredMs >= 0 && Policy is > DuplicatePolicy.None and <= DuplicatePolicy.Sum;
+
+    /// <summary>For a new series.</summary>
+    public static SeriesHeader Of(ModuleDefaults defaults) => new(
+        defaults.RetentionMs, defaults.IgnoredMs, defaults.IgnoredChange, defaults.ChunkBytes,
+        Enum.Parse<DuplicatePolicy>(defaults.DuplicatePolicy, ignoreCase: true), Uncompressed: 0);
 }

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using KvStore.Commands.Views.Settings;
 
 namespace KvStore.TimeSeries.Storage;
 
@@ -26,11 +27,7 @@ internal enum Aggregator : byte
 /// <summary>The names of the aggregators.</summary>
 internal static class Aggregators
 {
-    private static readonly string[] Names =
-    [
-        "", "min", "max", "sum", "avg", "count", "first", "last", "range", "std.p", "std.s", "var.p", "var.s", "twa",
-        "countnan", "countall",
-    ];
+    private static readonly string[] Names = ["", .. CompactionPolicy.Aggregators];
 
     public static string NameOf(Aggregator aggregator) => Names[(int)aggregator];
 

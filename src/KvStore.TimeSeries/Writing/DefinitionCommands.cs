@@ -13,7 +13,7 @@ internal static class DefinitionCommands
 {
     public static void Create(ref CommandContext context)
     {
-        var options = new SeriesOptions(SeriesHeader.Default);
+        var options = new SeriesOptions(SeriesHeader.Of(context.Defaults));
         var exists = context.Keyspace.TypeOf(context[1]) != KeyType.None;
         if (!context.Fails(options.Read(in context, 2) ?? (exists ? Prefix + "key already exists" : null)))
             Save(in context, options);

@@ -146,10 +146,11 @@ internal static class SampleCommands
 
     private static string? Create(ref readonly CommandContext context, int from)
     {
-        var options = new SeriesOptions(SeriesHeader.Default);
-        if (options.Read(in context, from) is { } error)
+        var options = new SeriesOptions(SeriesHeader.Of(context.Defaults));
+        if ((options.Read(in context, from) ?? DefaultRules.Check(in context, options.Labels)) is { } error)
             return error;
         options.Save(in context);
+        DefaultRules.Create(in context, options.Labels);
         return null;
     }
 

@@ -12,6 +12,9 @@ internal sealed class SeriesOptions(SeriesHeader header)
     private SeriesHeader _header = header;
     private Labels? _labels;
 
+    /// <summary>Null if none were given.</summary>
+    public Labels? Labels => _labels;
+
     public static string? ReadPolicy(ref readonly CommandContext context, int at, ref DuplicatePolicy policy)
     {
         if (at < 0)

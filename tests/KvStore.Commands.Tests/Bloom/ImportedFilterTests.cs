@@ -183,7 +183,7 @@ public sealed class ImportedFilterTests : BloomSpec
         var chunk = new string('a', FilterMembers.MaxChangedBytes + 1);
         using var store = new TestStore(new RequestLimits { MaxValueBytes = chunk.Length });
         store.Upgrade();
-        var header = RedisHeader.Create(new BloomOptions { Capacity = 30_000_000 });
+        var header = RedisHeader.Create(new BloomOptions(new()) { Capacity = 30_000_000 });
         store.Resp("BF.LOADCHUNK", "k", "1", Encoding.Latin1.GetString(header)).ShouldBe("+OK\r\n");
 
         store.Resp("BF.LOADCHUNK", "k", $"{chunk.Length + 1}", chunk).ShouldStartWith("-ERR the chunk is longer than");

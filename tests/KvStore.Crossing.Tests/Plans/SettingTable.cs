@@ -84,6 +84,8 @@ internal static class SettingTable
             "akka.cluster.downing-provider-class", "akka.remote.dot-netty.tcp.maximum-frame-size"]),
         ("it only changes what a node reports", ["kv.logging.", "kv.metrics.", "akka.loglevel", "kv.config-set"]),
         ("it schedules a procedure that plans run themselves", ["kv.backup.", "kv.archive.", "kv.import.", "kv.rdb."]),
+        ("it changes replies as Redis's setting does, and the oracles assume the default", [
+            "kv.time-series.", "kv.bloom.", "kv.cuckoo."]),
         ("it refuses writes that Redis alone would take", ["kv.consistency.min-replicas-"]),
         ("it gives data up on purpose", ["kv.log.accept-damage", "kv.replication.merge-on-return"]),
         ("a lower value refuses what Redis serves, and no plan reaches the default", [

@@ -80,6 +80,8 @@ internal sealed class FollowCommand(CommandLine line, Terminal terminal, Endpoin
             await SourceInfo.AskAsync(node);
             if (!_hasStarted && !await Comparison.MayReadAsync(node))
                 Warn(Comparison.Forbidden);
+            if (await DefaultsCheck.RunAsync(node, SourceNode.OfTarget(connection, line)) is { } doubt && !_hasStarted)
+                Warn(doubt);
         }
         using var link = await ReplicaLink.OpenAsync(source, line.Timeout);
         var start = await link.SyncAsync(source.Access, stored);

@@ -13,7 +13,6 @@ public sealed class Setting
 
     private readonly Func<string> _read;
     private readonly Func<string, string?>? _write;
-    private string? _path;
     private Func<string, string>? _text;
 
     /// <summary>Creates a setting.</summary>
@@ -36,13 +35,16 @@ public sealed class Setting
     /// <summary>The name under which the cluster keeps its value; null for a setting of one node.</summary>
     public string? SharedName { get; private set; }
 
+    /// <summary>Its path in a configuration file; null where it has none.</summary>
+    public string? Path { get; private set; }
+
     internal bool CanChange => _write is not null;
 
     /// <summary>The value.</summary>
     public string Value => _read();
 
     /// <summary>The line of a configuration file that says the same; null where no line does.</summary>
-    public string? Line => _path is null ? null : $"{_path} = {_text!(Value)}";
+    public string? Line => Path is null ? null : $"{Path} = {_text!(Value)}";
 
     /// <summary>A value that describes the store, and never changes.</summary>
     public static Setting Fixed(string name, string value) => new(name, () => value);
@@ -91,7 +93,7 @@ public sealed class Setting
     /// <param name="text">The value as the file has it; null where it is the same.</param>
     public Setting In(string path, Func<string, string>? text = null)
     {
-        (_path, _text) = (path, text ?? (static value => value));
+        (Path, _text) = (path, text ?? (static value => value));
         return this;
     }
 

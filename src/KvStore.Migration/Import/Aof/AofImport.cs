@@ -157,6 +157,8 @@ internal sealed class AofImport(ConnectOptions node, IImportObserver observer)
         }
         if (inexact != InexactTypes.None)
             Warn($"some {InexactWrites.Describe(inexact)} are computed again, and may differ from the source's");
+        if (inexact.HasFlag(InexactTypes.Modules))
+            Warn("an AOF lacks the modules' settings, such as ts-compaction-policy, so the target's apply");
         if (!reader.IsTorn && !stream.IsInTransaction)
             yield break;
         var torn = stream.IsInTransaction ? "a transaction" : $"the command at byte {reader.Start}";
