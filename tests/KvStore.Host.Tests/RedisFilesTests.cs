@@ -51,6 +51,22 @@ public sealed class RedisFilesTests : IDisposable
     }
 
     [Fact]
+    public async Task The_first_import_replays_samples_with_the_defaults_and_the_doctor_names_differences()
+    {
+        File.WriteAllText($"{_folder}/aof", string.Concat("159".Select(static time =>
+            $"*4\r\n$6\r\nTS.ADD\r\n$1\r\nk\r\n$1\r\n{time}\r\n$1\r\n1\r\n")));
+        var plan = Plan("a", "kv.time-series { retention = 2ms, compaction-policy = \"count:8m:0\" }");
+        var adjust = plan.Adjust;
+        plan = plan with { Adjust = settings => adjust(settings) with { RedisDifferences = ["hz is ignored"] } };
+
+        var replies = await RunAsync(plan, "TS.RANGE k - +", "TS.GET k_COUNT_8", "INFO doctor");
+
+        replies.ShouldContain("*1\r\n*2\r\n:9\r\n+1\r\n*2\r\n:0\r\n+2\r\n");
+        replies.ShouldContain("kv.time-series.retention:2\r\n");
+        replies.ShouldContain("hz is ignored");
+    }
+
+    [Fact]
     public async Task The_first_import_needs_no_replica_although_later_writes_do()
     {
         File.WriteAllText(

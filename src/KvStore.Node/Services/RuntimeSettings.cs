@@ -74,7 +74,7 @@ internal static class RuntimeSettings
     /// <summary>Takes over the parameters of new series and filters.</summary>
     public static void Apply(NodeSettings settings, ModuleDefaults defaults)
     {
-        foreach (var (name, value) in settings.ModuleValues)
+        foreach (var (name, value) in settings.Modules.Values)
             defaults[name].Change(value);
     }
 

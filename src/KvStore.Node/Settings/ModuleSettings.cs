@@ -2,12 +2,18 @@ using KvStore.Commands.Views.Settings;
 
 namespace KvStore.Node;
 
-/// <summary>Reads the <see cref="ModuleDefaults"/> from a configuration.</summary>
-internal static class ModuleSettings
+/// <summary>The <see cref="ModuleDefaults"/> of a configuration.</summary>
+/// <param name="Values">The names and values, as CONFIG SET takes them.</param>
+public sealed record ModuleSettings(IReadOnlyList<(string Name, string Value)> Values)
 {
-    /// <summary>Each value as CONFIG SET takes it.</summary>
+    /// <inheritdoc/>
+    public bool Equals(ModuleSettings? other) => other is not null && Values.SequenceEqual(other.Values);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => Values.Count;
+
     /// <exception cref="NodeSettingsException">A value is invalid.</exception>
-    public static (string Name, string Value)[] Read(Config config)
+    internal static ModuleSettings Read(Config config)
     {
         var defaults = new ModuleDefaults();
         foreach (var (name, path) in ModuleDefaults.Paths)
@@ -16,7 +22,7 @@ internal static class ModuleSettings
             if (defaults[name].Change(WithoutUnit(config, path, text)) is { } why)
                 throw new NodeSettingsException($"{path} is '{text}': {why}.");
         }
-        return [.. defaults.Settings.Select(static setting => (setting.Name, setting.Value))];
+        return new([.. defaults.Settings.Select(static setting => (setting.Name, setting.Value))]);
     }
 
     // A plain number may be more milliseconds than a TimeSpan holds.

@@ -57,7 +57,7 @@ internal static class NodeSettingsReader
             Databases = Number(config, "kv.databases", StorageKey.FirstDatabases, StorageKey.MaxDatabases),
             Scripts = ReadScripts(config),
             InitialValues = config.GetStringList("kv.config-set").Select(ReadInitialValue).ToArray(),
-            ModuleValues = ModuleSettings.Read(config),
+            Modules = ModuleSettings.Read(config),
             NamesGroup = GroupConfiguration.NamedGroup(config) is not null,
             Replica = new ReplicaSettings
             {

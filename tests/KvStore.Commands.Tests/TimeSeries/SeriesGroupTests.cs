@@ -42,6 +42,19 @@ public sealed class SeriesGroupTests : RoutingSpec
     }
 
     [Fact]
+    public void A_series_is_refused_if_the_compaction_policy_would_put_a_key_in_another_slot()
+    {
+        foreach (var host in Groups.Hosts)
+            host.Store.Parts.Defaults["ts-compaction-policy"].Change("sum:10m:0");
+
+        Client.Resp($"TS.ADD {Far} 1 1").ShouldStartWith("-CROSSSLOT ts-compaction-policy");
+        Client.Lines($"EXISTS {Far}").ShouldBe("0");
+
+        Client.Lines($"TS.ADD {{{Far}}}c 1 3", $"TS.ADD {{{Far}}}c 10 1", $"TS.GET {{{Far}}}c_SUM_10")
+            .ShouldBe("1 10 0 3");
+    }
+
+    [Fact]
     public void A_rule_needs_one_slot_and_rests_if_it_has_two()
     {
         Client.Resp($"TS.CREATERULE {{{Near}}}a {{{Far}}}b AGGREGATION sum 10").ShouldStartWith("-CROSSSLOT");

@@ -51,6 +51,7 @@ public sealed class ImageVariableTests : IDisposable
     [InlineData("REDIS_AOF_ENABLED=yes", "kv.import.aof", "appendonly.aof.manifest")]
     [InlineData("REDIS_RDB_POLICY=900#1 60#5", "kv.rdb.save", "900 1 60 5")]
     [InlineData("REDIS_ARGS=--requirepass \"a\"", "kv.clients.password", "\"a\"")]
+    [InlineData("REDISTIMESERIES_ARGS=RETENTION_POLICY 20", "kv.time-series.retention", "20")]
     [InlineData(Tls, "kv.gateway.tls.client-certificates", "required")]
     [InlineData(Tls + ";REDIS_TLS_PORT_NUMBER=6380", "kv.gateway.tls.port", "6380")]
     [InlineData(Tls + ";REDIS_TLS_PORT=6380;REDIS_PORT_NUMBER=0", "kv.gateway.port", "6380")]

@@ -74,6 +74,7 @@ public sealed class KvSettingTests
         _ when path is "kv.limits.memory" or "kv.limits.buffers" or "kv.limits.values-in-memory" =>
             Spellings.OfSize(3L << 29),
         _ when path is "kv.gateway.unix-socket-mode" => ["660", "0660", "\"660\""],
+        _ when path is "kv.bloom.error-rate" => ["0.001", "1e-3", "\"0.001\""],
         _ when path is "kv.consistency.local" => ["reads", "READS", "\"reads\""],
         var text when HoconUnits.ParseBoolean(text) is { } isOn => Spellings.OfSwitch(!isOn),
         var text when int.TryParse(text, provider: null, out var number) => Spellings.OfNumber(number + 1),
