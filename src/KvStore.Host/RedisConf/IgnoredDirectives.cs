@@ -41,7 +41,7 @@ internal static class IgnoredDirectives
         ("stream-idmp-maxsize", ["100"], Producers),
     ];
 
-    /// <summary>Modules add settings with each release, so one that is not known to be harmless gets a warning.</summary>
+    /// <summary>Modules add settings with each release, so all but the known harmless ones get a warning.</summary>
     private static readonly string[] ModulePrefixes = ["bf-", "bf.", "cf-", "json.", "search-", "search.", "ts-"];
 
     /// <summary>Parts of the names of those that only concern threads, garbage collection or the cluster bus.</summary>
@@ -66,8 +66,9 @@ internal static class IgnoredDirectives
     private static string? DifferenceOf(Directive directive)
     {
         var name = directive.Name.Replace("slave-", "replica-", StringComparison.Ordinal);
+        var value = string.Join(' ', directive.Words);
         if (Array.Find(Differences, row => row.Name == name) is { Name: not null } row)
-            return row.Harmless.Contains(string.Join(' ', directive.Words), StringComparer.Ordinal) ? null : row.Instead;
+            return row.Harmless.Contains(value, StringComparer.Ordinal) ? null : row.Instead;
         var isOfModule = ModulePrefixes.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal));
         return isOfModule && !ModuleTuning.Any(part => name.Contains(part, StringComparison.Ordinal))
             ? "the built-in module keeps its own defaults and limits, so replies may differ"

@@ -12,6 +12,9 @@ public sealed record ModuleSettings(IReadOnlyList<(string Name, string Value)> V
     /// <inheritdoc/>
     public override int GetHashCode() => Values.Count;
 
+    internal static ModuleSettings Of(ModuleDefaults defaults) =>
+        new([.. defaults.Settings.Select(static setting => (setting.Name, setting.Value))]);
+
     /// <exception cref="NodeSettingsException">A value is invalid.</exception>
     internal static ModuleSettings Read(Config config)
     {
@@ -22,7 +25,7 @@ public sealed record ModuleSettings(IReadOnlyList<(string Name, string Value)> V
             if (defaults[name].Change(WithoutUnit(config, path, text)) is { } why)
                 throw new NodeSettingsException($"{path} is '{text}': {why}.");
         }
-        return new([.. defaults.Settings.Select(static setting => (setting.Name, setting.Value))]);
+        return Of(defaults);
     }
 
     // A plain number may be more milliseconds than a TimeSpan holds.

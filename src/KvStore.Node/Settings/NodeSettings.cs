@@ -111,7 +111,7 @@ public sealed record NodeSettings
     public IReadOnlyList<string> RedisDifferences { get; init; } = [];
 
     /// <summary><c>kv.time-series</c>, <c>kv.bloom</c> and <c>kv.cuckoo</c>, under Redis's names.</summary>
-    public ModuleSettings Modules { get; init; } = new([]);
+    public ModuleSettings Modules { get; init; } = ModuleSettings.Of(new());
 
     /// <summary><c>kv.config-set</c>: initial values of settings, under Redis's names.</summary>
     public IReadOnlyList<(string Name, string Value)> InitialValues { get; init; } = [];

@@ -29,8 +29,8 @@ internal static class DefaultsCheck
         var needsSettings = modules.Exists(static module => module.Find("ver")?.Integer >= FirstWithSettings);
         if (ours is null || (theirs is null && needsSettings))
         {
-            return $"the {(ours is null ? "target" : "source")} refuses CONFIG GET, so check yourself that the settings "
-                + "ts-*, bf-* and cf-* are equal on both sides; with others, new series and filters differ";
+            return $"the {(ours is null ? "target" : "source")} refuses CONFIG GET, so check yourself that ts-*, bf-* "
+                + "and cf-* are equal on both sides; with other settings, new series and filters differ";
         }
         var arguments = modules.SelectMany(static module =>
             ModuleArguments.Read([.. (module.Find("args")?.Items ?? []).Select(static word => $"{word}")]));
