@@ -35,7 +35,9 @@ internal sealed class RedisDump(int version, DumpBudget budget)
         var (retentionMs, chunkBytes, isPlain) = (Number(ref input), (int)Number(ref input), Number(ref input) & 1);
         var lastTime = Number(ref input);
         Skip(ref input, "dn");
-        var policy = (DuplicatePolicy)Math.Max(version >= 3 ? Number(ref input) : 0, 1);
+        var policy = (DuplicatePolicy)(version >= 3 ? Number(ref input) : 0);
+        if (policy == DuplicatePolicy.None)
+            policy = Enum.Parse<DuplicatePolicy>(budget.DuplicatePolicy, ignoreCase: true);
         if (Number(ref input) != 0)
             _members.Add(([.. SeriesMembers.Source], Text(ref input).ToArray()));
         var (ignoredMs, change) = version >= 8 ? (Number(ref input), Real(ref input)) : (0, 0);

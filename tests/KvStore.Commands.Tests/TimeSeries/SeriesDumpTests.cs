@@ -56,6 +56,22 @@ public sealed class SeriesDumpTests : SeriesSpec
     }
 
     [Fact]
+    public void A_series_without_a_duplicate_policy_gets_the_default()
+    {
+        var fields = ModuleFields.Begin(SeriesModule.RedisName, version: 7);
+        fields.Text("k"u8);
+        fields.Numbers(0, 4_096, 2, 0);
+        fields.Doubles(0);
+        // No samples, policy, source, labels, rules or chunks.
+        fields.Numbers(0, 0, 0, 0, 0, 0);
+        Ask("CONFIG SET ts-duplicate-policy sum");
+
+        Restore("k", fields.Seal().ToArray()).ShouldBe("+OK");
+
+        Ask("TS.ADD k 1 2; TS.ADD k 1 3; TS.GET k").ShouldEndWith(":1 +5");
+    }
+
+    [Fact]
     public void The_rules_that_Redis_only_describes_are_added_to_its_dump()
     {
         Ask("TS.ADD k 5 1; TS.ADD k 12 2; TS.ADD k 14 4; TS.CREATE d");

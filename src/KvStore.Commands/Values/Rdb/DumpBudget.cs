@@ -43,6 +43,9 @@ internal sealed class DumpBudget
     /// <summary>Whether a JSON document keeps the digits that a double would round.</summary>
     public bool AllowsExactNumbers { get; init; }
 
+    /// <summary>The policy of a time series that has none of its own, for which Redis uses its default.</summary>
+    public string DuplicatePolicy { get; init; } = "block";
+
     /// <summary>Whether a string or member was longer than <see cref="MaxLength"/>, and so left out.</summary>
     public bool IsTooLong { get; private set; }
 

@@ -66,6 +66,7 @@ internal static class DumpCommands
             {
                 Account = context.Keyspace.Account,
                 AllowsExactNumbers = JsonType.StoresExactNumbers(context.Facts),
+                DuplicatePolicy = context.Defaults.DuplicatePolicy,
             };
         var value = new DumpedValue(context[3], context.Table.Types, budget);
         if (!MayStore(ref context, value, budget))
