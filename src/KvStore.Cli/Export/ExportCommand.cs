@@ -23,6 +23,8 @@ internal sealed class ExportCommand(CommandLine line, Terminal terminal)
         var rdb = RdbOptionsOf(line.Data);
         if (!line.Data.Options.Contains("--format") && Path.GetExtension(path) == ".rdb")
             terminal.WriteError("kv: writing JSON Lines; for an RDB file, add --format rdb");
+        if (!line.Data.Options.Contains("--format") && Path.GetExtension(path)?.ToLowerInvariant() is ".csv" or ".tsv")
+            terminal.WriteError("kv: writing JSON Lines, because kv export has no CSV format; name the file *.jsonl");
         using var connection = await NodeConnection.OpenAsync(line);
         // In cluster mode SCAN would cover one group. Other servers refuse this, and do not need it.
         if (await connection.SendAsync("KVCLUSTER", "FORWARD") is { IsError: true } refusal

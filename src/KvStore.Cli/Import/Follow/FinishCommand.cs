@@ -38,7 +38,7 @@ internal sealed class FinishCommand(CommandLine line, Terminal terminal, Endpoin
         using var node = await SourceNode.OpenAsync(source, line.Timeout);
         var quiet = new QuietSource(node, await SourceInfo.AskAsync(node));
         var inexact = await CheckAsync(quiet, target);
-        await WaitAsync(target, async now => now.Phase == FollowPhase.Following
+        await WaitAsync(target, async now => now.IsExact
             && await target.TryMoveAsync(now, now with { Phase = FollowPhase.Finishing, Inexact = inexact }));
         await ReleaseAsync(target);
         if (await quiet.TookWritesAsync())
@@ -82,7 +82,7 @@ internal sealed class FinishCommand(CommandLine line, Terminal terminal, Endpoin
         if (quiet.First.ReplicationId != (await ReadAsync(target)).ReplicationId)
             throw new FailedException($"not safe to switch: the target does not follow {source}, or it restarted");
         await terminal.Pause(QuietTime);
-        await WaitAsync(target, current => Task.FromResult(current.Offset >= quiet.First.Offset));
+        await WaitAsync(target, current => Task.FromResult(current.IsExact && current.Offset >= quiet.First.Offset));
         var counts = await target.CountKeysAsync();
         if (await quiet.TookWritesAsync() || !quiet.IsCertain)
             throw new FailedException("not safe to switch: the source still takes writes, or just saved; try again");
@@ -139,11 +139,11 @@ internal sealed class FinishCommand(CommandLine line, Terminal terminal, Endpoin
     // Waits for as long as the follower advances.
     private async Task WaitAsync(FollowTarget target, Func<Checkpoint, Task<bool>> isDone)
     {
-        var (offset, movedAt) = (-1L, 0L);
+        var (position, movedAt) = ((-1L, ""), 0L);
         while (await ReadAsync(target) is var current && !await isDone(current))
         {
-            if (current.Offset != offset)
-                (offset, movedAt) = (current.Offset, terminal.Time.GetTimestamp());
+            if ((current.Offset, current.Swaps) != position)
+                (position, movedAt) = ((current.Offset, current.Swaps), terminal.Time.GetTimestamp());
             if (terminal.Time.GetElapsedTime(movedAt) > line.Timeout)
                 throw new FailedException("not safe to switch: the target is behind; is kv import --follow running?");
             await terminal.Pause(PollInterval);
@@ -154,6 +154,9 @@ internal sealed class FinishCommand(CommandLine line, Terminal terminal, Endpoin
     {
         try
         {
+            // With --force, the follower may have stopped in the middle of a SWAPDB.
+            if (!await PendingSwaps.TryCompleteAsync(target, await ReadAsync(target)))
+                throw new FailedException("another kv import --finish is running");
             await HeldDeadlines.ReleaseAsync(target, keys => progress.Show($"restoring expiry times: {keys} keys"));
             await target.AskAsync("DEL", Checkpoint.Key);
         }

@@ -75,6 +75,8 @@ internal sealed class FollowCommand(CommandLine line, Terminal terminal, Endpoin
             throw new FailedException("the checkpoint is gone: the import was finished, or the target was flushed");
         if (stored is null)
             await target.RequireEmptyAsync("--follow");
+        if (stored is { Swaps.Length: > 0 })
+            stored = await ResumeSwapsAsync(target, stored);
         using (var node = await SourceNode.OpenAsync(source, line.Timeout))
         {
             await SourceInfo.AskAsync(node);
@@ -101,6 +103,12 @@ internal sealed class FollowCommand(CommandLine line, Terminal terminal, Endpoin
             await FollowAsync(link, target, start);
         if (await target.ReadCheckpointAsync() is { Phase: not FollowPhase.Finishing })
             throw Overtaken();
+    }
+
+    private async Task<Checkpoint> ResumeSwapsAsync(FollowTarget target, Checkpoint stored)
+    {
+        Say("completing a SWAPDB of the source");
+        return await PendingSwaps.TryCompleteAsync(target, stored) ? stored with { Swaps = "" } : throw Overtaken();
     }
 
     private async Task CopyAsync(ReplicaLink link, FollowTarget target, Checkpoint? old, Checkpoint start)

@@ -19,6 +19,7 @@ internal sealed class AofImport(ConnectOptions node, IImportObserver observer)
     private readonly HashSet<string> _commandNames = new(StringComparer.Ordinal);
     private readonly HashSet<string> _warnings = new(StringComparer.Ordinal);
     private ImportReport _report = new();
+    private DatabasePlaces _places = new();
 
     /// <summary>Only checks the files and the target. The report then counts nothing.</summary>
     public bool IsDryRun { get; init; }
@@ -96,7 +97,11 @@ internal sealed class AofImport(ConnectOptions node, IImportObserver observer)
     private async Task WriteAsync(IReadOnlyList<(string Name, Stream File)> parts, FollowTarget target)
     {
         var before = await EvictionCounts.AskAsync(target);
+        // The check has seen every SWAPDB, so each key is written at once to the database in which it ends.
+        _places = _places.Inverse();
         await ReadAsync(parts, target, writes: true);
+        if (!_places.AreOwn)
+            throw new FailedException("the AOF has changed during the import; stop its server first");
         if ((await EvictionCounts.AskAsync(target)).Exceed(before))
             throw new FailedException("the target evicted keys, so others may be wrong; raise kv.limits.memory");
     }
@@ -114,8 +119,9 @@ internal sealed class AofImport(ConnectOptions node, IImportObserver observer)
                 var database = 0;
                 foreach (var batch in ReadLog(name, file, target.Databases, isLast: file == parts[^1].File))
                 {
+                    var commands = _places.Renumber(database, batch.Commands);
                     if (writes)
-                        await target.ReplayAsync([["SELECT", database], .. batch.Commands, ["SELECT", 0]]);
+                        await target.ReplayAsync(commands);
                     else if (_commandNames.Count < MaxCommandNames)
                         _commandNames.UnionWith(batch.Commands.Select(static words => words[0].ToString()));
                     database = batch.Next.Database;
@@ -136,7 +142,7 @@ internal sealed class AofImport(ConnectOptions node, IImportObserver observer)
         if (file.ReadByte() is not ('R' or 'V'))
             return 0;
         using var snapshot = new RdbFileSource(file, HeldDeadlines.Hold) { IsPreamble = true };
-        _report = await target.WriteAsync(snapshot.ReadAsync, onProgress, isDryRun: !writes);
+        _report = await target.WriteAsync(snapshot.ReadAsync, onProgress, isDryRun: !writes, _places);
         // Later writes may depend on a key that was skipped.
         return _report.HasLosses ? throw new FailedException(_report.ToText(isDryRun: !writes)) : snapshot.End;
     }

@@ -9,7 +9,7 @@ internal enum FollowPhase
     /// <summary>It has a part of a snapshot.</summary>
     Copying,
 
-    /// <summary>It is exactly the source's data at the offset. Only this phase can be resumed.</summary>
+    /// <summary>It is the source's data at the offset, after any swaps. Only this phase can be resumed.</summary>
     Following,
 
     /// <summary>It may also have some writes after the offset.</summary>
@@ -19,7 +19,7 @@ internal enum FollowPhase
     Finishing,
 }
 
-/// <summary>The position in the source's stream, as stored: <c>phase id offset database [ inexact ]</c>.</summary>
+/// <summary>The position in the source's stream: <c>phase id offset database [ inexact [ swaps ] ]</c>.</summary>
 /// <param name="Phase">The state of the data.</param>
 /// <param name="ReplicationId">The source's name for its history.</param>
 /// <param name="Offset">The bytes of the stream that are applied.</param>
@@ -32,15 +32,22 @@ internal sealed record Checkpoint(FollowPhase Phase, string ReplicationId, long 
     /// <summary>The types of the keys that may differ from the source's, whatever the phase.</summary>
     public InexactTypes Inexact { get; init; }
 
+    /// <summary>The remaining steps of <see cref="PendingSwaps"/>; empty if every database is in its place.</summary>
+    public string Swaps { get; init; } = "";
+
+    public bool IsExact => Phase == FollowPhase.Following && Swaps.Length == 0;
+
+    public static FailedException Foreign() => new($"the target's key {Key} was not written by kv import --follow");
+
     public static Checkpoint Parse(string text) =>
-        text.Split(' ') is [var name, var id, var bytes, var number, .. { Length: <= 1 } rest]
+        text.Split(' ') is [var name, var id, var bytes, var number, .. { Length: <= 2 } rest]
         && Enum.TryParse<FollowPhase>(name, out var phase)
         && long.TryParse(bytes, CultureInfo.InvariantCulture, out var offset)
         && int.TryParse(number, CultureInfo.InvariantCulture, out var database)
         && Enum.TryParse<InexactTypes>(rest.FirstOrDefault("0"), out var inexact)
-            ? new(phase, id, offset, database) { Inexact = inexact }
-            : throw new FailedException($"the target's key {Key} was not written by kv import --follow");
+            ? new(phase, id, offset, database) { Inexact = inexact, Swaps = rest.ElementAtOrDefault(1) ?? "" }
+            : throw Foreign();
 
-    public override string ToString() =>
-        $"{Phase} {ReplicationId} {Offset} {Database}{(Inexact == InexactTypes.None ? "" : $" {Inexact:D}")}";
+    public override string ToString() => $"{Phase} {ReplicationId} {Offset} {Database}"
+        + (Swaps.Length > 0 ? $" {Inexact:D} {Swaps}" : Inexact == InexactTypes.None ? "" : $" {Inexact:D}");
 }

@@ -91,12 +91,12 @@ internal sealed class FollowTarget(NodeConnection connection, ImportTarget limit
 
     /// <summary>Overwrites whole keys. Their deadlines must be held already.</summary>
     public async Task<ImportReport> WriteAsync(
-        Func<IRecordSink, Task> read, Action? onProgress = null, bool isDryRun = false)
+        Func<IRecordSink, Task> read, Action? onProgress = null, bool isDryRun = false, DatabasePlaces? places = null)
     {
         using var writer = new KeyWriter(
             new CommandPipeline(connection, timeout),
             limits,
-            new WriteOptions(Replaces: true, isDryRun, Database: null, NowMs: 0),
+            new WriteOptions(Replaces: true, isDryRun, Database: null, NowMs: 0) { PlaceOf = (places ?? new()).Of },
             onProgress ?? (static () => { }));
         await read(writer);
         writer.Finish();
@@ -124,11 +124,19 @@ internal sealed class FollowTarget(NodeConnection connection, ImportTarget limit
     {
         if (batch.Commands.Count == 0)
             return await TryMoveAsync(from, batch.Next);
-        var during = batch.Next with { Phase = FollowPhase.Applying, Offset = from.Offset };
-        KvValue[][] commands = [["SELECT", from.Database], .. batch.Commands, ["SELECT", 0]];
-        if (_isSharded || batch.Next.Offset - from.Offset > MaxScriptBytes || !Array.TrueForAll(commands, FitsScript))
-            return await TryMoveAsync(from, during) && await TryPipelineAsync(commands, during, batch.Next);
-        List<KvValue> call = ["EVAL", Script, 1, Checkpoint.Key, $"{from}", $"{during}", $"{batch.Next}"];
+        // The swaps come last, so that the checkpoint can describe every state in between.
+        var places = new DatabasePlaces();
+        var commands = places.Renumber(from.Database, batch.Commands);
+        var next = batch.Next with { Swaps = PendingSwaps.Of(places) };
+        return await TryWriteAsync(from, commands, next) && await PendingSwaps.TryCompleteAsync(this, next);
+    }
+
+    private async Task<bool> TryWriteAsync(Checkpoint from, KvValue[][] commands, Checkpoint next)
+    {
+        var during = next with { Phase = FollowPhase.Applying, Offset = from.Offset, Swaps = "" };
+        if (_isSharded || next.Offset - from.Offset > MaxScriptBytes || !Array.TrueForAll(commands, FitsScript))
+            return await TryMoveAsync(from, during) && await TryPipelineAsync(commands, during, next);
+        List<KvValue> call = ["EVAL", Script, 1, Checkpoint.Key, $"{from}", $"{during}", $"{next}"];
         foreach (var command in commands)
         {
             call.Add(InexactWrites.MayFail(command, during.Inexact) ? -command.Length : command.Length);
@@ -140,7 +148,7 @@ internal sealed class FollowTarget(NodeConnection connection, ImportTarget limit
             : reply.Integer == 1;
     }
 
-    private static bool CoversDatabase(KvValue[] words) => words[0].ToString() is "FLUSHALL" or "FLUSHDB" or "SWAPDB";
+    private static bool CoversDatabase(KvValue[] words) => words[0].ToString() is "FLUSHALL" or "FLUSHDB";
 
     private static bool IsAboutData(string error) => !KeyPublisher.IsTemporary(error)
         && error.Split(' ')[0] is not ("CROSSSLOT" or "OOM" or "NOPERM")
@@ -182,7 +190,7 @@ internal sealed class FollowTarget(NodeConnection connection, ImportTarget limit
                 pipeline = [select];
                 continue;
             }
-            // The checkpoint must be neither flushed nor swapped into another database.
+            // The checkpoint must not be flushed.
             if (during is not null && CoversDatabase(command))
                 pipeline.AddRange((KvValue[][])[["SELECT", 0], ["DEL", Checkpoint.Key], select]);
             pipeline.AddRange(LongWrites.Split(command, limits));

@@ -67,18 +67,21 @@ internal sealed class WriteStream(Checkpoint start, int databases, Action<string
         return [.. command.Items.Select(static word => word.Value)];
     }
 
+    private int DatabaseAt(KvValue[] words, int at) =>
+        ReplicatedCommand.NumberAt(words, at) is var number && number < databases
+            ? (int)number
+            : throw new FailedException(
+                $"the source uses database {words[at]}, which the target does not have; raise its kv.databases");
+
     private void Add(KvValue[] words)
     {
         _offset += HeaderBytes(words.Length) + words.Sum(static word => HeaderBytes(word.Length) + word.Length + 2L);
         var name = words[0].ToString().ToUpperInvariant();
         words[0] = name;
         if (name == "SELECT")
-        {
-            _database = ReplicatedCommand.NumberAt(words, 1) is var number && number < databases
-                ? (int)number
-                : throw new FailedException(
-                    $"the source uses database {words[1]}, which the target does not have; raise its kv.databases");
-        }
+            _database = DatabaseAt(words, 1);
+        if (name == "SWAPDB")
+            _ = (DatabaseAt(words, 1), DatabaseAt(words, 2));
         _inexact |= InexactWrites.TypeOf(name);
         if (!_hasWarned && ReplicatedCommand.UsesProducers(words))
         {

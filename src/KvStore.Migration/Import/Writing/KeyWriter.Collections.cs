@@ -135,7 +135,7 @@ internal sealed partial class KeyWriter
     {
         _large?.Discard();
         Skip(Key, _skipReason ?? reason);
-        if (_target.ExcessOf(_key.Name.Length, valueBytes: 0) is null && _pipeline.TrySelect(_key.Database))
+        if (_target.ExcessOf(_key.Name.Length, valueBytes: 0) is null && _pipeline.TrySelect(_options.DatabaseOf(Key)))
             ReportIfUnfinished();
         Close();
     }
@@ -208,7 +208,7 @@ internal sealed partial class KeyWriter
             _skipReason = SkipReason.Exists;
         if (_options.IsDryRun || _skipReason is not null)
             return;
-        var name = new StorageKey(_key.Database, _key.Name).ToArray();
+        var name = new StorageKey(_options.DatabaseOf(Key), _key.Name).ToArray();
         var staged = new StagedKey(name, _options.Replaces ? PublishIf.Always : PublishIf.Absent)
         {
             DeadlineMs = _key.ExpiresAtMs ?? 0,

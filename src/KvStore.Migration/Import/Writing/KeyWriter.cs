@@ -11,7 +11,13 @@ namespace KvStore.Migration.Import.Writing;
 /// <param name="IsDryRun">Whether keys are only counted.</param>
 /// <param name="Database">The database for all keys; null to keep each key's own.</param>
 /// <param name="NowMs">The node's time when the import started.</param>
-internal sealed record WriteOptions(bool Replaces, bool IsDryRun, int? Database, long NowMs);
+internal sealed record WriteOptions(bool Replaces, bool IsDryRun, int? Database, long NowMs)
+{
+    /// <summary>Renumbers the source's databases.</summary>
+    public Func<int, int> PlaceOf { get; init; } = static database => database;
+
+    public int DatabaseOf(RecordKey key) => Database ?? PlaceOf(key.Database);
+}
 
 /// <summary>
 /// Writes records to a node, and counts them when it has answered. Each key appears with one command (SET or
@@ -148,7 +154,7 @@ internal sealed partial class KeyWriter : IRecordSink, IDisposable
     private string? ReasonToSkip(RecordKey key, int valueBytes) =>
         key.ExpiresAtMs <= _options.NowMs ? SkipReason.Expired
             : _target.ExcessOf(key.Name.Length, valueBytes)
-            ?? (_pipeline.TrySelect(_options.Database ?? key.Database) ? null : SkipReason.NoDatabase);
+            ?? (_pipeline.TrySelect(_options.DatabaseOf(key)) ? null : SkipReason.NoDatabase);
 
     // False if the key is skipped, or only counted by a dry run.
     private bool ShouldWrite(RecordKey key, int valueBytes)

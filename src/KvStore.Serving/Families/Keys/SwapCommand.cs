@@ -43,7 +43,8 @@ internal static class SwapCommand
 
     private static string TooLarge(int maxBytes) =>
         $"ERR SWAPDB can rewrite at most {MaxEntries} keys and members and {maxBytes} bytes, and these databases have "
-        + "more; nothing was changed. Use SELECT to switch databases instead";
+        + "more; nothing was changed. To replace one with the other, run FLUSHDB in the old one, then SCAN the new one "
+        + "and MOVE each key; readers miss some keys meanwhile";
 
     private static bool TryIndex(ref CommandContext context, int argument, ReadOnlySpan<byte> error, out int index)
     {
