@@ -37,7 +37,7 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
             ["--trim", "--no-trim"],
             ["--quotes", "--no-quotes"])
         {
-            Options = ["--format", "--db", "--delimiter", "--skip-lines", "--encoding"],
+            Options = ["--format", "--db", "--delimiter", "--skip-lines", "--encoding", "--columns"],
         },
         ["export"] = new(
             0, 1, "[FILE]", ["--with-json"], ["--with-modules"], ["--no-functions"], ["--follow", "--finish"],

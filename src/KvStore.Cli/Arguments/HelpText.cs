@@ -76,15 +76,17 @@ internal static class HelpText
             --dry-run                      show what would change
             --force                        go on if the data may be stale, or may not fit in memory
             --output FILE                  write a backup of that moment instead
-          import FILE|URL                  add the keys of an RDB, JSON Lines or two-column CSV file (- for standard
+          import FILE|URL                  add the keys of an RDB, JSON Lines or CSV file (- for standard
                                            input), or of a server at redis://HOST:PORT; existing keys are kept;
                                            the server's password is in the URL or in KV_SOURCE_PASSWORD;
-                                           an AOF, as a file or a folder, needs an empty cluster
+                                           an AOF, as a file or a folder, needs an empty cluster;
+                                           a file of commands runs as in redis-cli, and may overwrite keys
             --replace                      overwrite existing keys
             --dry-run                      check and count, but write nothing
             --db N                         put all keys into this database
-            --format rdb|aof|jsonl|csv     if the content and the file's name do not show it
+            --format NAME                  rdb, aof, jsonl, csv or commands, if the content and the file's name do not show it
             --encoding NAME                of a text file that is neither UTF-8 nor UTF-16, such as windows-1252
+            --columns KEY,VALUE[,TTL]      the columns of a CSV file to import, by name or number
             --header, --no-header, --trim, --no-trim, --quotes, --no-quotes, --delimiter CHARACTER|tab, --skip-lines N
                                            the layout of a CSV file; use them if import asks for them
             --follow                       copy a server into an empty cluster, then apply its writes as a replica does

@@ -1,9 +1,13 @@
+using System.Text.Json.Nodes;
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Printing;
 using KvStore.Migration.Errors;
 using KvStore.Migration.Import;
 using KvStore.Migration.Import.Aof;
+using KvStore.Migration.Import.Records;
+using KvStore.Migration.Import.Scripts;
+using KvStore.Migration.Import.Text;
 using KvStore.Migration.Import.Writing;
 
 namespace KvStore.Cli.Import;
@@ -14,6 +18,7 @@ internal sealed class ImportCommand(CommandLine line, Terminal terminal) : IImpo
     private readonly Progress _progress = new(terminal);
     private readonly DataArguments _data = line.Data!;
     private readonly string _argument = line.Data!.Words[0];
+    private readonly int? _database = line.Data.Number("--db");
     private readonly bool _isDryRun = line.Data.Flags.Contains("--dry-run");
 
     public bool ShowsProgress => terminal.IsInteractive;
@@ -26,23 +31,17 @@ internal sealed class ImportCommand(CommandLine line, Terminal terminal) : IImpo
     public async Task<int> RunAsync()
     {
         using var shown = _progress;
-        var database = _data.Number("--db");
         if (_data.Options["--format"].LastOrDefault() is null or "aof" && AofManifest.Find(_argument) is { } list)
             return PrintAof(await NewAofImport().RunAsync(list));
-        using var file = ImportSources.IsServer(_argument) ? null : await OpenFileAsync();
-        if (file is not null && ImportSources.IsAof(file, _argument, _data))
-            return PrintAof(await NewAofImport().RunAsync([(Name, file)]));
-        using var source = file is null
-            ? ImportSources.ForServer(_argument, line)
-            : ImportSources.ForFile(file, _argument, line, OnWarning);
-        var import = new SourceImport(line, Name, this)
+        if (ImportSources.IsServer(_argument))
         {
-            Replaces = _data.Flags.Contains("--replace"),
-            IsDryRun = _isDryRun,
-            Database = database,
-            Time = terminal.Time,
-        };
-        return Print(await import.RunAsync(source));
+            using var server = ImportSources.ForServer(_argument, line);
+            return await ImportKeysAsync(server);
+        }
+        await using var file = await OpenFileAsync();
+        var text = new TextFile(file, _data.Options["--encoding"].LastOrDefault());
+        await using var plain = await RespFiles.CopyAsPlainAsync(text, Name);
+        return await (plain is null ? ImportAsync(file, text) : ImportAsync(plain, new(plain, encodingName: null)));
     }
 
     public void OnProgress(string text) => _progress.Show(text);
@@ -51,6 +50,60 @@ internal sealed class ImportCommand(CommandLine line, Terminal terminal) : IImpo
     {
         _progress.Clear();
         terminal.WriteError($"kv: {text}");
+    }
+
+    private async Task<int> ImportAsync(Stream file, TextFile text)
+    {
+        var isResp = RespFiles.IsResp(text);
+        var format = ImportSources.FormatOf(file, text, _data, OnWarning);
+        if (format == "commands")
+            return await RunCommandsAsync(isResp ? CommandFile.ReadResp(file) : CommandFile.ReadTyped(text));
+        if (format == "aof")
+            return await ReplayAsync(file, isResp);
+        using var source = ImportSources.ForFile(file, text, format, _data, OnWarning);
+        return await ImportKeysAsync(source);
+    }
+
+    private async Task<int> ImportKeysAsync(IImportSource source)
+    {
+        var import = new SourceImport(line, Name, this)
+        {
+            Replaces = _data.Flags.Contains("--replace"),
+            IsDryRun = _isDryRun,
+            Database = _database,
+            Time = terminal.Time,
+        };
+        return Print(await import.RunAsync(source));
+    }
+
+    private async Task<int> RunCommandsAsync(IEnumerable<FileCommand> commands)
+    {
+        var import = new CommandImport(line, Name, this) { IsDryRun = _isDryRun, Database = _database };
+        var (count, failed) = await import.RunAsync(commands);
+        _progress.Clear();
+        terminal.WriteLine(line.Json
+            ? new JsonObject { ["commands"] = count, ["failed"] = failed, ["dryRun"] = _isDryRun }.ToJsonString()
+            : $"{count} {(count == 1 ? "command" : "commands")} {(_isDryRun ? "would run" : $"ran, {failed} failed")}");
+        return failed > 0 ? ExitCode.ErrorReply : ExitCode.Ok;
+    }
+
+    // Without a snapshot, a log cannot be told from a file for redis-cli --pipe.
+    private async Task<int> ReplayAsync(Stream file, bool isResp)
+    {
+        const string otherwise = "if the file is meant for redis-cli --pipe, add --format commands";
+        try
+        {
+            return PrintAof(await NewAofImport().RunAsync([(Name, file)]));
+        }
+        catch (FailedException error)
+            when (isResp && error.Message.EndsWith(AofImport.NothingImported, StringComparison.Ordinal))
+        {
+            throw new FailedException($"{error.Message}; {otherwise}");
+        }
+        catch (UsageException error) when (isResp)
+        {
+            throw new UsageException($"{error.Message}; {otherwise}");
+        }
     }
 
     private AofImport NewAofImport()

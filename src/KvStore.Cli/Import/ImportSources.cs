@@ -9,11 +9,14 @@ namespace KvStore.Cli.Import;
 /// <summary>Chooses the reader for the argument of <c>kv import</c>.</summary>
 internal static class ImportSources
 {
-    /// <summary>Covers the properties at the start of a snapshot, and the start of a log's first command.</summary>
-    private const int SniffedBytes = 256;
+    /// <summary>Covers the properties at the start of a snapshot, the start of a log, and the signature of tar.</summary>
+    private const int SniffedBytes = 512;
 
     private static readonly string[] CsvOnly =
-        ["--header", "--no-header", "--trim", "--no-trim", "--quotes", "--no-quotes", "--delimiter", "--skip-lines"];
+    [
+        "--header", "--no-header", "--trim", "--no-trim", "--quotes", "--no-quotes", "--delimiter", "--skip-lines",
+        "--columns",
+    ];
 
     /// <summary>True for a URL of any scheme, so that no error quotes its password as the name of a file.</summary>
     public static bool IsServer(string source) =>
@@ -25,61 +28,96 @@ internal static class ImportSources
         line.Endpoint,
         line.Timeout);
 
-    /// <summary>Whether a seekable file is a whole AOF. The RDB reader refuses a single part of one.</summary>
-    public static bool IsAof(Stream file, string path, DataArguments data)
+    /// <summary>The value of <c>--format</c>, or else the one that a seekable file and its name show.</summary>
+    /// <exception cref="FailedException">It is another kind of file, or ambiguous.</exception>
+    public static string FormatOf(Stream file, TextFile text, DataArguments data, Action<string> onNotice)
     {
-        if (data.Options["--format"].LastOrDefault() is { } format)
-            return format == "aof";
-        if (Path.GetExtension(path).ToLowerInvariant() is ".csv" or ".tsv"
-            || Path.GetExtension(Path.GetFileNameWithoutExtension(path)) is ".base" or ".incr")
-            return false;
-        Span<byte> start = stackalloc byte[SniffedBytes];
-        start = start[..file.ReadAtLeast(start, start.Length, throwOnEndOfStream: false)];
+        var format = data.Options["--format"].LastOrDefault() ?? Detect(file, text, data, onNotice);
+        if (format is not ("rdb" or "aof" or "jsonl" or "csv" or "commands"))
+            throw new UsageException($"--format takes rdb, aof, jsonl, csv or commands, not '{format}'");
         file.Position = 0;
-        ReadOnlySpan<byte> preamble = [0xFA, 12, .. "aof-preamble"u8, 0xC0, 1];
-        return RdbHeader.IsAppendOnlyFile(start) || (start.StartsWith("REDIS0"u8) && start.IndexOf(preamble) > 0);
+        return format != "csv" && CsvOptionIn(data) is { } option
+            ? throw new UsageException($"{option} is an option for CSV, but the format is {format}")
+            : format;
     }
 
-    /// <summary>The source for a seekable file, which the caller closes.</summary>
-    public static IImportSource ForFile(Stream file, string path, CommandLine line, Action<string> onNotice)
+    /// <summary>The source for a seekable file of keys, which the caller closes.</summary>
+    public static IImportSource ForFile(
+        Stream file, TextFile text, string format, DataArguments data, Action<string> onNotice) => format switch
     {
-        var data = line.Data!;
-        var text = new TextFile(file, data.Options["--encoding"].LastOrDefault());
-        var format = data.Options["--format"].LastOrDefault() ?? Detect(file, text, path);
-        if (format is not ("rdb" or "jsonl" or "csv"))
-            throw new UsageException($"--format takes rdb, aof, jsonl or csv, not '{format}'");
-        if (format == "csv")
-            return new CsvSource(text, CsvOptionsOf(data, path), onNotice);
-        if (Array.Find(CsvOnly, name => data.Flags.Contains(name) || data.Options.Contains(name)) is { } option)
-            throw new UsageException($"{option} is an option for CSV, but the format is {format}");
-        file.Position = 0;
-        return format == "rdb" ? new RdbFileSource(file) : new JsonLinesSource(text);
-    }
+        "csv" => new CsvSource(text, CsvOptionsOf(data, data.Words[0]), onNotice),
+        "rdb" => new RdbFileSource(file),
+        _ => new JsonLinesSource(text),
+    };
 
-    private static string Detect(Stream file, TextFile text, string path)
+    private static string? CsvOptionIn(DataArguments data) =>
+        Array.Find(CsvOnly, name => data.Flags.Contains(name) || data.Options.Contains(name));
+
+    private static string Detect(Stream file, TextFile text, DataArguments data, Action<string> onNotice)
     {
         Span<byte> start = stackalloc byte[SniffedBytes];
         file.Position = 0;
         start = start[..file.ReadAtLeast(start, start.Length, throwOnEndOfStream: false)];
-        var extension = Path.GetExtension(path).ToLowerInvariant();
-        var isRdb = start.StartsWith("REDIS0"u8) || start.StartsWith("VALKEY0"u8) || RdbHeader.IsAppendOnlyFile(start);
-        if (isRdb && extension is not (".csv" or ".tsv"))
+        var path = data.Words[0];
+        var (name, extension) = (path == "-" ? "standard input" : path, Path.GetExtension(path).ToLowerInvariant());
+        var isNamedCsv = extension is ".csv" or ".tsv";
+        if (RedisFormatOf(file, start, path, isNamedCsv) is { } format)
+            return format;
+        if ((extension == ".kvb" ? "is a backup; use kv restore" : ForeignFiles.BySignature(start)) is { } kind)
+            throw new FailedException($"{name} {kind}");
+        if (extension == ".rdb")
             return "rdb";
-        var advice = start switch
+        if (text.IsPlainUtf8 && ForeignFiles.IfBinary(start) is { } binary)
+            throw new FailedException($"{name} {binary}");
+        if (extension is ".jsonl" or ".ndjson" or ".json" || text.StartsLikeJson())
+            return "jsonl";
+        return CsvOptionIn(data) is null ? DetectText(new TextSample(text), name, extension, onNotice) : "csv";
+    }
+
+    private static string? RedisFormatOf(Stream file, ReadOnlySpan<byte> start, string path, bool isNamedCsv)
+    {
+        // A key may begin like a snapshot, but a snapshot's version is followed by an opcode.
+        var isSnapshot = (start.StartsWith("REDIS0"u8) || start.StartsWith("VALKEY0"u8))
+            && (!isNamedCsv || (start.Length > RdbHeader.Size && start[RdbHeader.Size] >= 0xF8));
+        if (!isSnapshot && !RdbHeader.IsAppendOnlyFile(start))
+            return null;
+        if (!isSnapshot && isNamedCsv && start[0] == '#')
+            return null;
+        // The RDB reader refuses a single part of an AOF.
+        if (Path.GetExtension(Path.GetFileNameWithoutExtension(path)) is ".base" or ".incr")
+            return "rdb";
+        ReadOnlySpan<byte> preamble = [0xFA, 12, .. "aof-preamble"u8, 0xC0, 1];
+        if (isSnapshot)
+            return start.StartsWith("REDIS0"u8) && start.IndexOf(preamble) > 0 ? "aof" : "rdb";
+        var isLog = Path.GetExtension(path) == ".aof" || start.StartsWith("#TS:"u8);
+        return isLog || !RespFiles.IsFromClient(file) ? "aof" : "commands";
+    }
+
+    private static string DetectText(TextSample sample, string name, string extension, Action<string> onNotice)
+    {
+        var isNamedCsv = extension is ".csv" or ".tsv";
+        if (ForeignFiles.ByText(extension, sample) is { } kind)
         {
-            [] => "is empty",
-            [0x1F, 0x8B, ..] => "is compressed; decompress it first, as in: zcat FILE | kv import -",
-            [0x50, 0x4B, 3, 4, ..] or [0xD0, 0xCF, 0x11, 0xE0, ..] => "is a workbook or an archive; save it as CSV",
-            _ => extension == ".kvb" ? "is a backup; use kv restore" : null,
-        };
-        if (advice is not null)
-            throw new FailedException($"{(path == "-" ? "standard input" : path)} {advice}");
-        return extension switch
+            if (!isNamedCsv)
+                throw new FailedException($"{name} {kind}; if that is wrong, name its format with --format");
+            onNotice($"warning: {name} is read as CSV because of its name, but it seems that it {kind}");
+            return "csv";
+        }
+        switch (sample.Judge(isNamedCsv))
         {
-            ".rdb" => "rdb",
-            ".jsonl" or ".ndjson" or ".json" => "jsonl",
-            _ => text.StartsLikeJson() ? "jsonl" : "csv",
-        };
+            case CommandLikeness.Certain:
+                return "commands";
+            case CommandLikeness.Ambiguous:
+                throw new FailedException($"{name} could be commands or CSV; add --format commands or --format csv");
+            case CommandLikeness.Slight:
+                onNotice($"warning: {name} is read as CSV, but its lines begin like commands; "
+                    + "--format commands runs them, and --format csv ends this warning");
+                return "csv";
+            default:
+                return sample.HasDelimiter || sample.FirstLine.Length == 0 ? "csv" : throw new FailedException(
+                    $"{name} is text with neither columns nor known commands; name the character between keys and "
+                    + "values with --delimiter, or add --format commands");
+        }
     }
 
     private static CsvOptions CsvOptionsOf(DataArguments data, string path)
@@ -93,7 +131,13 @@ internal static class ImportSources
         };
         bool? Choice(string name) =>
             data.Flags.Contains($"--{name}") ? true : data.Flags.Contains($"--no-{name}") ? false : null;
+        var columns = data.Options["--columns"].LastOrDefault()?.Split(',', StringSplitOptions.TrimEntries);
+        if (columns is { Length: not (2 or 3) })
+            throw new UsageException("--columns takes KEY,VALUE or KEY,VALUE,TTL, as names or numbers");
         return new CsvOptions(
-            delimiter, Choice("header"), Choice("trim"), Choice("quotes"), data.Number("--skip-lines") ?? 0);
+            delimiter, Choice("header"), Choice("trim"), Choice("quotes"), data.Number("--skip-lines") ?? 0)
+        {
+            Columns = columns,
+        };
     }
 }

@@ -41,6 +41,7 @@ internal sealed class SourceImport(ConnectOptions node, string name, IImportObse
         if (source.CanReadTwice && !IsDryRun)
             await CheckAsync(source, target);
         var options = new WriteOptions(Replaces, IsDryRun, Database, await NowAsync(connection));
+        source.SetTime(options.NowMs);
         var activity = IsDryRun ? "checking" : "importing";
         using var writer = new KeyWriter(pipeline, target, options, () => Show(activity, source))
         {

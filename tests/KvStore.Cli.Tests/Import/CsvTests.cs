@@ -22,6 +22,9 @@ public sealed class CsvTests : IDisposable
     [InlineData("Key,Value\n" + Clean)]
     [InlineData("Settings of May,\n,\nkey,value\n" + Clean)]
     [InlineData("value,key\né,k:1\n\"a,\"\"b\"\"\nc\",k:2\n,k:3\n")]
+    [InlineData("id,Value,Key\n1,é,k:1\n2,\"a,\"\"b\"\"\nc\",k:2\n3,,k:3\n")]
+    [InlineData("id,a,b\n1,k:1,é\n2,k:2,\"a,\"\"b\"\"\nc\"\n3,k:3,\n", "--columns=a,B")]
+    [InlineData("1,k:1,é\n2,k:2,\"a,\"\"b\"\"\nc\"\n3,k:3,\n", "--columns=2,3")]
     [InlineData("Title\nname,email\n" + Clean, "--header")]
     [InlineData("A 5\" title, with, commas\n" + Clean, "--skip-lines=1")]
     [InlineData("k:1, é\nk:2, \"a,\"\"b\"\"\nc\"\nk:3, \n", "--trim")]
@@ -76,6 +79,9 @@ public sealed class CsvTests : IDisposable
     [InlineData("a:1,1\na:2,\"cut\na:3,3\n", "line 2: misplaced or unclosed quote", "double each quote")]
     [InlineData("a:1\t\"x\"\na:2\t5\" disk\n", "line 2: misplaced or unclosed quote", "--no-quotes")]
     [InlineData("a:1,1\n,2\n", "line 2: ", "the key is empty")]
+    [InlineData("a:1,1,x\n", "line 1: expected 2 columns", "--columns 1,2")]
+    [InlineData("key,value,note\na,1,5,x\n", "line 2: expected 3 columns", "in quotes")]
+    [InlineData("key,value,ttl\na,1,0\n", "line 2: the time to live '0'", "--columns 1,2 ignores")]
     [InlineData("", "standard input", "is empty")]
     public async Task An_ambiguous_or_damaged_file_is_refused_with_the_cause(string text, string place, string advice)
     {
@@ -152,6 +158,17 @@ public sealed class CsvTests : IDisposable
 
         _server.Kv.Error.ShouldBeEmpty();
         Pairs().ShouldBe(keys);
+    }
+
+    [Theory]
+    [InlineData("ttl", 9000)]
+    [InlineData("TTL (ms)", 9)]
+    public async Task A_time_to_live_is_kept_and_other_columns_are_named_in_a_warning(string name, int ms)
+    {
+        (await _server.ImportAsync($"key,value,{name},owner\na,1,9,ann\nb,2,-1,\nc,3\n")).ShouldBe(0);
+
+        _server.Kv.Error.ShouldContain("columns left out: 'owner';");
+        "abc".Select(key => _server.Call("PTTL", $"{key}").Integer).ShouldBe([ms, -1, -1]);
     }
 
     [Fact]

@@ -13,6 +13,9 @@ namespace KvStore.Migration.Import.Aof;
 /// </summary>
 internal sealed class AofImport(ConnectOptions node, IImportObserver observer)
 {
+    /// <summary>Ends the message of a failure that has left the target unchanged.</summary>
+    public const string NothingImported = "nothing was imported";
+
     /// <summary>More than any server has, so one of these is unknown.</summary>
     private const int MaxCommandNames = 2048;
 
@@ -53,7 +56,7 @@ internal sealed class AofImport(ConnectOptions node, IImportObserver observer)
     /// <summary>Imports seekable files, which the caller closes.</summary>
     public async Task<ImportReport> RunAsync(IReadOnlyList<(string Name, Stream File)> parts)
     {
-        var outcome = "nothing was imported";
+        var outcome = NothingImported;
         try
         {
             // The target's idle timeout may close this connection while the log is checked.

@@ -30,10 +30,24 @@ internal static class ReplicatedCommand
         "XADD" or "XTRIM" => WithoutForeignOptions(words),
         // Up to 7.0, a source accepts an ID below a deleted one. With this option, so does the target.
         "XSETID" when words.Length > 2 => [.. words[..3], "MAXDELETEDID", "0-0", .. words[3..]],
-        // Since 7.0, a source sends the effects of these instead.
-        "EXPIRE" or "PEXPIRE" or "EXPIREAT" or "SETEX" or "PSETEX" or "HEXPIRE" or "HPEXPIRE" or "HEXPIREAT"
-            or "HGETEX" or "SPOP" or "EVAL" or "EVALSHA" or "FCALL" => throw Inexact(words),
-        _ => words,
+        var name => IsReplacedByEffects(name) ? throw Inexact(words) : words,
+    };
+
+    /// <summary>Since 7.0, a source sends the effects of these commands instead.</summary>
+    public static bool IsReplacedByEffects(string name) => name
+        is "EXPIRE" or "PEXPIRE" or "EXPIREAT" or "SETEX" or "PSETEX" or "HEXPIRE" or "HPEXPIRE" or "HEXPIREAT"
+        or "HGETEX" or "SPOP" or "EVAL" or "EVALSHA" or "FCALL";
+
+    /// <summary>Whether it sets a deadline that counts from the time at which it runs.</summary>
+    public static bool HasRelativeExpiry(KvValue[] words) => words[0].ToString() switch
+    {
+        "EXPIRE" or "PEXPIRE" or "SETEX" or "PSETEX" or "HEXPIRE" or "HPEXPIRE" => true,
+        "SET" => HasOption(words, 3, "EX", "PX"),
+        "HSETEX" or "HGETEX" or "GETEX" or "INCREX" => HasOption(words, 2, "EX", "PX"),
+        "MSETEX" when words.Length > 1 && words[1].TryGetInteger(out var pairs) && pairs is > 0 and < int.MaxValue =>
+            HasOption(words, 2 + (2 * pairs), "EX", "PX"),
+        "RESTORE" => words.Length > 3 && words[2].ToString() != "0" && !HasOption(words, 4, "ABSTTL"),
+        _ => false,
     };
 
     /// <summary>Whether it uses the idempotent producers of streams, which are left out.</summary>
@@ -51,8 +65,19 @@ internal static class ReplicatedCommand
     private static long CountAt(KvValue[] words, long at) =>
         NumberAt(words, at) is var count && count <= (words.Length - at - 1) / 2 ? count : throw Inexact(words);
 
-    private static FailedException Inexact(KvValue[] words) =>
-        new($"the source sent {Describe(words)} in a form that cannot be repeated exactly");
+    private static FailedException Inexact(KvValue[] words) => new($"the source sent {Describe(words)} "
+        + $"{(HasRelativeExpiry(words) ? "with a relative expiry" : "in a form")} that cannot be repeated exactly");
+
+    private static bool HasOption(KvValue[] words, long first, params ReadOnlySpan<string> names)
+    {
+        for (var at = first; at < words.Length && OptionAt(words, at) is not "FIELDS" and var option; at++)
+        {
+            if (names.Contains(option))
+                return true;
+            at += option is "IFEQ" or "IFNE" or "IFDEQ" or "IFDNE" ? 1 : 0;
+        }
+        return false;
+    }
 
     private static string OptionAt(KvValue[] words, long at) =>
         at < words.Length ? words[at].ToString().ToUpperInvariant() : "";

@@ -14,6 +14,11 @@ internal interface IImportSource : IDisposable
     /// <summary>The position at the end, or 0 if it is unknown.</summary>
     long Total { get; }
 
+    /// <summary>Gives the target's time, from which times to live count.</summary>
+    void SetTime(long nowMs)
+    {
+    }
+
     /// <summary>
     /// Passes every record to <paramref name="sink"/>, from the start. Exceptions of the sink pass through unchanged.
     /// </summary>

@@ -8,10 +8,11 @@ internal sealed class CsvDoubts(CsvOptions options, CsvLayout layout)
 
     public void Check(CsvRows rows)
     {
-        if (options.Trims is null && (rows.HasOuterSpace(0) || rows.HasOuterSpace(1)))
+        var (key, value) = (layout.Columns.Key, layout.Columns.Value);
+        if (options.Trims is null && (rows.HasOuterSpace(key) || rows.HasOuterSpace(value)))
             Count(ref _spaces, rows.Line);
         // Spreadsheets quote tab-separated cells as in CSV, but text/tab-separated-values has no quoting.
-        if (options.HasQuoting is null && layout.Delimiter == '\t' && (rows.IsQuoted(0) || rows.IsQuoted(1)))
+        if (options.HasQuoting is null && layout.Delimiter == '\t' && (rows.IsQuoted(key) || rows.IsQuoted(value)))
             Count(ref _quotes, rows.Line);
     }
 

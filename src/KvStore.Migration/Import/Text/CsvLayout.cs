@@ -3,7 +3,11 @@ using KvStore.Migration.Import.Records;
 namespace KvStore.Migration.Import.Text;
 
 /// <summary>What the user said about a CSV file; null where it is to be detected.</summary>
-internal sealed record CsvOptions(char? Delimiter, bool? HasHeader, bool? Trims, bool? HasQuoting, int SkippedLines);
+internal sealed record CsvOptions(char? Delimiter, bool? HasHeader, bool? Trims, bool? HasQuoting, int SkippedLines)
+{
+    /// <summary>The names or numbers of the key's, the value's and perhaps the time to live's column.</summary>
+    public IReadOnlyList<string>? Columns { get; init; }
+}
 
 /// <summary>
 /// The delimiter of a CSV file and where its data begins, found from its first rows. Where two readings are plausible,
@@ -13,10 +17,10 @@ internal sealed record CsvOptions(char? Delimiter, bool? HasHeader, bool? Trims,
 /// <param name="SkippedLines">Lines that are not parsed: those of --skip-lines, and a <c>sep=</c> line.</param>
 /// <param name="HasQuoting">Whether quotes enclose cells, or are data.</param>
 /// <param name="LastHeadingLine">Rows that begin up to this line are titles or the header; 0 if there are none.</param>
-/// <param name="KeyColumn">0, or 1 if the header puts the value first.</param>
+/// <param name="Columns">The columns to import.</param>
 /// <param name="Note">An assumption that the user should hear of.</param>
 internal sealed record CsvLayout(
-    char Delimiter, int SkippedLines, bool HasQuoting, long LastHeadingLine, int KeyColumn, string? Note)
+    char Delimiter, int SkippedLines, bool HasQuoting, long LastHeadingLine, CsvColumns Columns, string? Note)
 {
     private const int SampleRows = 100;
 
@@ -26,11 +30,17 @@ internal sealed record CsvLayout(
     /// <summary>Longer cells are data, and need not be kept to decide.</summary>
     private const int MaxSampleChars = 200;
 
+    /// <summary>As many as a spreadsheet has.</summary>
+    private const int MaxColumns = 16_384;
+
     private static readonly string[] CommonColumnNames =
     [
         "id", "key", "name", "code", "value", "data", "text", "content", "description", "email", "url", "count",
         "amount", "price", "setting", "k", "v",
     ];
+
+    /// <summary>Names the columns that are left out, unless the user chose them.</summary>
+    public string? Warning { get; private init; }
 
     /// <summary>Finds what the options leave open.</summary>
     /// <exception cref="DamagedInputException">The layout is ambiguous.</exception>
@@ -40,7 +50,7 @@ internal sealed record CsvLayout(
         var skipped = options.SkippedLines + (declared is null ? 0 : 1);
         var delimiter = options.Delimiter ?? declared ?? DetectDelimiter(file, skipped, options.HasQuoting ?? true);
         var hasQuoting = options.HasQuoting ?? (delimiter != '\t' || HasQuotedCell(file, skipped));
-        var layout = new CsvLayout(delimiter, skipped, hasQuoting, LastHeadingLine: 0, KeyColumn: 0, Note: null);
+        var layout = new CsvLayout(delimiter, skipped, hasQuoting, LastHeadingLine: 0, CsvColumns.Two, Note: null);
         var rows = Sample(file, delimiter, skipped, hasQuoting);
         var filled = rows.FindAll(static row => row.UsedCells > 1);
         if (options.Trims is null && filled.Count > 0 && filled.TrueForAll(static row => row.IsPadded))
@@ -50,31 +60,43 @@ internal sealed record CsvLayout(
         }
         // Above a header, a title may have an empty second cell, as spreadsheets save it.
         var first = filled.FirstOrDefault();
-        if (options.HasHeader != false && first is not null && (options.HasHeader == true || first.IsHeader))
+        if (first is not null && options.Columns is { } choices)
+            layout = layout with { Columns = CsvColumns.Choose(choices, first.Cells, first.Line) };
+        var choosesByName = options.Columns?.Any(static choice => CsvColumns.NumberOf(choice) is null) == true;
+        if (first is not null && (options.HasHeader ?? (first.IsHeader || choosesByName)))
+            return layout.Below(first, hasTitle: rows.IndexOf(first) > 0, hasChoice: options.Columns is not null);
+        if (options.HasHeader is not null)
+            return layout;
+        return layout with
         {
-            var titles = rows.IndexOf(first);
-            return layout with
-            {
-                LastHeadingLine = first.Line,
-                KeyColumn = first.IsHeader && IsKey(first.Value) ? 1 : 0,
-                Note = titles == 0 ? null : $"the text above the header in line {first.Line} was taken for a title",
-            };
-        }
-        if (options.HasHeader is null)
-            return layout with { Note = CheckFirstRow(rows) };
-        return layout;
+            Note = CheckFirstRow(options.Columns is null ? rows : rows.ConvertAll(row => row.Only(layout.Columns))),
+        };
     }
 
     /// <summary>Whether two cells are the names "key" and "value", in either order.</summary>
     public static bool IsHeader(ReadOnlySpan<char> first, ReadOnlySpan<char> second) =>
         (IsKey(first) && IsValue(second)) || (IsValue(first) && IsKey(second));
 
+    public static bool IsName(ReadOnlySpan<char> cell, string name) =>
+        cell.Trim().TrimEnd("sS").Equals(name, StringComparison.OrdinalIgnoreCase);
+
+    private CsvLayout Below(Row header, bool hasTitle, bool hasChoice)
+    {
+        var names = header.Cells[..header.UsedCells];
+        var named = hasChoice ? null : CsvColumns.OfHeader(names);
+        var ignored = string.Join(", ", named?.Ignored(names).Select(static name => $"'{name}'") ?? []);
+        return this with
+        {
+            LastHeadingLine = header.Line,
+            Columns = named ?? Columns,
+            Note = hasTitle ? $"the text above the header in line {header.Line} was taken for a title" : null,
+            Warning = ignored.Length == 0 ? null : $"columns left out: {ignored}; --columns chooses others",
+        };
+    }
+
     private static bool IsKey(ReadOnlySpan<char> cell) => IsName(cell, "key");
 
     private static bool IsValue(ReadOnlySpan<char> cell) => IsName(cell, "value");
-
-    private static bool IsName(ReadOnlySpan<char> cell, string name) =>
-        cell.Trim().TrimEnd("sS").Equals(name, StringComparison.OrdinalIgnoreCase);
 
     private static bool IsWords(string cell) =>
         cell.Any(char.IsLetter) && cell.All(static c => char.IsLetter(c) || " _-()".Contains(c));
@@ -150,7 +172,10 @@ internal sealed record CsvLayout(
         using var rows = new CsvRows(file, delimiter, skippedLines, hasQuoting) { Trims = true };
         var sample = new List<Row>();
         while (sample.Count < count && rows.MoveNext())
-            sample.Add(new Row(rows.Line, Start(rows.Cell(0)), Start(rows.Cell(1)), rows.UsedCells, rows.IsPadded));
+        {
+            var cells = Enumerable.Range(0, Math.Min(rows.Cells, MaxColumns)).Select(i => Start(rows.Cell(i)));
+            sample.Add(new Row(rows.Line, [.. cells], Math.Min(rows.UsedCells, MaxColumns), rows.IsPadded));
+        }
         return sample;
     }
 
@@ -183,8 +208,17 @@ internal sealed record CsvLayout(
             $"'{first.Key}' and '{first.Value}' may be the names of the columns; add --header or --no-header");
     }
 
-    private sealed record Row(long Line, string Key, string Value, int UsedCells, bool IsPadded)
+    private sealed record Row(long Line, string[] Cells, int UsedCells, bool IsPadded)
     {
-        public bool IsHeader => CsvLayout.IsHeader(Key, Value);
+        public string Key => Cell(0);
+
+        public string Value => Cell(1);
+
+        public bool IsHeader => CsvColumns.OfHeader(Cells) is not null;
+
+        public Row Only(CsvColumns columns) =>
+            this with { Cells = [Cell(columns.Key), Cell(columns.Value)], UsedCells = Math.Min(UsedCells, 2) };
+
+        private string Cell(int index) => Cells.ElementAtOrDefault(index) ?? "";
     }
 }

@@ -4,12 +4,13 @@ using KvStore.Migration.Import.Records;
 
 namespace KvStore.Migration.Import.Text;
 
-/// <summary>Reads strings from CSV with two columns, key and value. Numbers and dates stay as they are.</summary>
+/// <summary>Reads strings from two columns of CSV, key and value. Numbers and dates stay as they are.</summary>
 internal sealed class CsvSource(TextFile file, CsvOptions options, Action<string> onNotice) : IImportSource
 {
     private readonly ArrayBufferWriter<byte> _key = new();
     private readonly ArrayBufferWriter<byte> _value = new();
     private CsvLayout? _layout;
+    private long _nowMs;
 
     /// <inheritdoc/>
     public bool CanReadTwice => true;
@@ -24,6 +25,9 @@ internal sealed class CsvSource(TextFile file, CsvOptions options, Action<string
 
     /// <summary>A delimiter as the value of <c>--delimiter</c>.</summary>
     public static string NameOf(char delimiter) => delimiter == '\t' ? "tab" : $"'{delimiter}'";
+
+    /// <inheritdoc/>
+    public void SetTime(long nowMs) => _nowMs = nowMs;
 
     /// <inheritdoc/>
     public Task ReadAsync(IRecordSink sink)
@@ -46,6 +50,8 @@ internal sealed class CsvSource(TextFile file, CsvOptions options, Action<string
             }
             if (isFirstPass && _layout.Note is { } note)
                 onNotice($"note: {note}");
+            if (isFirstPass && _layout.Warning is { } ignored)
+                onNotice($"warning: {ignored}");
             foreach (var warning in doubts?.Warnings() ?? [])
                 onNotice($"warning: {warning}");
         }
@@ -64,25 +70,31 @@ internal sealed class CsvSource(TextFile file, CsvOptions options, Action<string
 
     private void Read(CsvRows rows, CsvLayout layout, IRecordSink sink)
     {
-        var key = rows.Cell(layout.KeyColumn, _key);
-        var value = rows.Cell(1 - layout.KeyColumn, _value);
-        if (rows.Cells < 2 || rows.UsedCells > 2)
+        var columns = layout.Columns;
+        var key = rows.Cell(columns.Key, _key);
+        var value = rows.Cell(columns.Value, _value);
+        var isShort = rows.Cells <= Math.Max(columns.Key, columns.Value);
+        if (isShort || rows.UsedCells > columns.Count)
         {
-            var advice = rows.Cells < 2 ? "--skip-lines skips a title" : "put a value that contains it in quotes";
+            var advice = isShort ? "--skip-lines skips a title"
+                : columns.Count > 2 ? "put a value that contains it in quotes"
+                : "choose two with --columns 1,2, or put a value that contains it in quotes";
             throw DamagedInputException.AtLine(
                 rows.Line,
-                $"expected 2 columns, key and value, but found {rows.UsedCells} with the delimiter "
-                + $"{NameOf(layout.Delimiter)}; {advice}, and --delimiter chooses another one");
+                $"expected {columns.Count} columns{(columns.Count == 2 ? ", key and value" : "")}, but found "
+                + $"{rows.UsedCells} with the delimiter {NameOf(layout.Delimiter)}; {advice}, "
+                + "and --delimiter chooses another one");
         }
         if (key.IsEmpty)
             throw DamagedInputException.AtLine(rows.Line, "the key is empty");
-        if (options.HasHeader != false && key.Length < 8 && CsvLayout.IsHeader(rows.Cell(0), rows.Cell(1)))
+        var isHeader = key.Length < 8 && CsvLayout.IsHeader(rows.Cell(columns.Key), rows.Cell(columns.Value));
+        if (isHeader && options.HasHeader != false)
         {
             throw DamagedInputException.AtLine(
                 rows.Line,
                 $"a header below other rows; remove it, skip the lines above it with --skip-lines {rows.Line - 1}, "
                 + "or import it as data with --no-header");
         }
-        sink.String(new RecordKey(0, key), value);
+        sink.String(new RecordKey(0, key, _nowMs + columns.TtlMsOf(rows)), value);
     }
 }

@@ -47,6 +47,19 @@ internal sealed class TextFile
 
     public long Length => _file.Length;
 
+    /// <summary>True for UTF-8 without a byte order mark.</summary>
+    public bool IsPlainUtf8 => _encoding is UTF8Encoding && _markBytes == 0;
+
+    /// <summary>The text of the first bytes, with replacements for those that are not valid.</summary>
+    public string ReadStart(int maxBytes)
+    {
+        var start = new byte[Math.Min(maxBytes, Length)];
+        _file.Position = _markBytes;
+        var lenient = (Encoding)_encoding.Clone();
+        lenient.DecoderFallback = DecoderFallback.ReplacementFallback;
+        return lenient.GetString(start, 0, _file.ReadAtLeast(start, start.Length, throwOnEndOfStream: false));
+    }
+
     /// <summary>Reads characters from the start. If decoding fails, call <see cref="Invalid"/>.</summary>
     public StreamReader OpenText()
     {

@@ -194,7 +194,7 @@ public sealed class AofTests : IDisposable
         }
     }
 
-    private static string Log(params string[] commands) => string.Concat(commands.Select(static c => c.Split(' '))
+    internal static string Log(params string[] commands) => string.Concat(commands.Select(static c => c.Split(' '))
         .Select(static words => $"*{words.Length}\r\n{string.Concat(words.Select(w => $"${w.Length}\r\n{w}\r\n"))}"));
 
     private static IEnumerable<string> Replay(string log)
