@@ -84,7 +84,7 @@ internal static class HelpText
             --replace                      overwrite existing keys
             --dry-run                      check and count, but write nothing
             --db N                         put all keys into this database
-            --format NAME                  rdb, aof, jsonl, csv or commands, if the content and the file's name do not show it
+            --format NAME                  rdb, aof, jsonl, csv or commands, if the file does not show it
             --encoding NAME                of a text file that is neither UTF-8 nor UTF-16, such as windows-1252
             --columns KEY,VALUE[,TTL]      the columns of a CSV file to import, by name or number
             --header, --no-header, --trim, --no-trim, --quotes, --no-quotes, --delimiter CHARACTER|tab, --skip-lines N

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using System.Text.Unicode;
@@ -7,12 +8,13 @@ namespace KvStore.Cli.Import;
 /// <summary>Recognises the files that <c>kv import</c> cannot read. Each description follows the file's name.</summary>
 internal static partial class ForeignFiles
 {
-    private const string Archive = "an archive; unpack it first";
     private const string SaveAsCsv = "save its table as CSV";
     private const string Formats = "kv imports RDB, AOF, JSON Lines, CSV and commands";
     private const int TarMagicOffset = 257;
 
-    [GeneratedRegex(@"^<(?:\?xml\s|!doctype\s|[a-z][\w:-]*(?:\s[^<>]*)?>.*</[\w:-]+>$)", RegexOptions.IgnoreCase, -1)]
+    // A delimiter after a tag ends a cell.
+    [GeneratedRegex(
+        @"^(?!.*>[,;\t|])<(?:\?xml\s|!doctype\s|[a-z][\w:-]*(?:\s[^<>]*)?>.*</[\w:-]+>$)", RegexOptions.IgnoreCase, -1)]
     private static partial Regex Markup { get; }
 
     [GeneratedRegex(
@@ -44,9 +46,9 @@ internal static partial class ForeignFiles
         [0x04, 0x22, 0x4D, 0x18, ..] => Compressed("lz4", "lz4cat"),
         [0x50, 0x4B, 3, 4, ..] or [0xD0, 0xCF, 0x11, 0xE0, ..] =>
             "is a workbook or an archive; save it as CSV, or unpack it",
-        [0x37, 0x7A, 0xBC, 0xAF, ..] or [0x52, 0x61, 0x72, 0x21, 0x1A, 7, ..] => $"is {Archive}",
+        [0x37, 0x7A, 0xBC, 0xAF, ..] or [0x52, 0x61, 0x72, 0x21, 0x1A, 7, ..] => "is an archive; unpack it first",
         _ when start.Length > TarMagicOffset && start[TarMagicOffset..].StartsWith("ustar"u8) && start.Contains((byte)0)
-            => $"is {Archive} with tar",
+            => "is a tar archive; unpack it first",
         _ when start.StartsWith("SQLite format 3\0"u8) => $"is an SQLite database; {SaveAsCsv}",
         _ when start.StartsWith("PAR1\u0015"u8) => $"is a Parquet file; {SaveAsCsv}",
         _ when start.StartsWith("%PDF-"u8) => $"is a PDF document; {SaveAsCsv}",
@@ -62,7 +64,10 @@ internal static partial class ForeignFiles
             : null;
 
     /// <summary>Null unless the name or the first line shows another kind of text.</summary>
-    public static string? ByText(string extension, TextSample sample) => (extension, sample.FirstLine) switch
+    public static string? ByText(string extension, TextSample sample) =>
+        Describe(sample.IsPlainTable ? "" : extension, sample);
+
+    private static string? Describe(string extension, TextSample sample) => (extension, sample.FirstLine) switch
     {
         (_, var line) when Monitored.IsMatch(line) || (line == "OK" && sample.Lines.Any(Monitored.IsMatch)) =>
             "is the output of MONITOR; keep only the commands, without the times and clients",
@@ -78,6 +83,7 @@ internal static partial class ForeignFiles
             """is a JSON array; kv needs JSON Lines, such as {"key":"a","value":"1"}""",
         (".yaml" or ".yml" or ".toml" or ".ini" or ".env" or ".properties" or ".conf", _) =>
             $"is a configuration file; {Formats}",
+        (".md", _) => $"is Markdown; {Formats}",
         _ => null,
     };
 
@@ -86,7 +92,7 @@ internal static partial class ForeignFiles
 
     private static bool IsUtf8(ReadOnlySpan<byte> start) =>
         Utf8.ToUtf16(start, new char[start.Length], out _, out _, replaceInvalidSequences: false, isFinalBlock: false)
-            != System.Buffers.OperationStatus.InvalidData;
+            != OperationStatus.InvalidData;
 
     private static bool IsJsonArray(string line)
     {

@@ -61,7 +61,16 @@ internal sealed class ImportCommand(CommandLine line, Terminal terminal) : IImpo
         if (format == "aof")
             return await ReplayAsync(file, isResp);
         using var source = ImportSources.ForFile(file, text, format, _data, OnWarning);
-        return await ImportKeysAsync(source);
+        try
+        {
+            return await ImportKeysAsync(source);
+        }
+        catch (FailedException error) when (format == "csv" && ImportSources.IsCsvOnlyByDefault(_data)
+            && error.Message.Contains($"{Name}, line ", StringComparison.Ordinal))
+        {
+            throw new FailedException($"{error.Message}\nthe text was read as CSV, because it is in no other format "
+                + "that kv knows; --format names one");
+        }
     }
 
     private async Task<int> ImportKeysAsync(IImportSource source)
@@ -96,7 +105,8 @@ internal sealed class ImportCommand(CommandLine line, Terminal terminal) : IImpo
             return PrintAof(await NewAofImport().RunAsync([(Name, file)]));
         }
         catch (FailedException error)
-            when (isResp && error.Message.EndsWith(AofImport.NothingImported, StringComparison.Ordinal))
+            when (isResp && error.Message.EndsWith(AofImport.NothingImported, StringComparison.Ordinal)
+                && !error.Message.Contains($"{Name}, byte ", StringComparison.Ordinal))
         {
             throw new FailedException($"{error.Message}; {otherwise}");
         }

@@ -9,7 +9,7 @@ namespace KvStore.Cli.Import;
 /// <summary>Chooses the reader for the argument of <c>kv import</c>.</summary>
 internal static class ImportSources
 {
-    /// <summary>Covers the properties at the start of a snapshot, the start of a log, and the signature of tar.</summary>
+    /// <summary>Covers a snapshot's properties, a log's first command, and the signature of tar.</summary>
     private const int SniffedBytes = 512;
 
     private static readonly string[] CsvOnly =
@@ -50,6 +50,12 @@ internal static class ImportSources
         _ => new JsonLinesSource(text),
     };
 
+    /// <summary>Whether neither the file's name nor an option speaks of CSV.</summary>
+    public static bool IsCsvOnlyByDefault(DataArguments data) => !data.Options.Contains("--format")
+        && CsvOptionIn(data) is null && !IsCsv(Path.GetExtension(data.Words[0]));
+
+    private static bool IsCsv(string extension) => extension.ToLowerInvariant() is ".csv" or ".tsv";
+
     private static string? CsvOptionIn(DataArguments data) =>
         Array.Find(CsvOnly, name => data.Flags.Contains(name) || data.Options.Contains(name));
 
@@ -60,8 +66,7 @@ internal static class ImportSources
         start = start[..file.ReadAtLeast(start, start.Length, throwOnEndOfStream: false)];
         var path = data.Words[0];
         var (name, extension) = (path == "-" ? "standard input" : path, Path.GetExtension(path).ToLowerInvariant());
-        var isNamedCsv = extension is ".csv" or ".tsv";
-        if (RedisFormatOf(file, start, path, isNamedCsv) is { } format)
+        if (RedisFormatOf(file, start, path, IsCsv(extension)) is { } format)
             return format;
         if ((extension == ".kvb" ? "is a backup; use kv restore" : ForeignFiles.BySignature(start)) is { } kind)
             throw new FailedException($"{name} {kind}");
@@ -95,7 +100,7 @@ internal static class ImportSources
 
     private static string DetectText(TextSample sample, string name, string extension, Action<string> onNotice)
     {
-        var isNamedCsv = extension is ".csv" or ".tsv";
+        var isNamedCsv = IsCsv(extension);
         if (ForeignFiles.ByText(extension, sample) is { } kind)
         {
             if (!isNamedCsv)
@@ -110,7 +115,7 @@ internal static class ImportSources
             case CommandLikeness.Ambiguous:
                 throw new FailedException($"{name} could be commands or CSV; add --format commands or --format csv");
             case CommandLikeness.Slight:
-                onNotice($"warning: {name} is read as CSV, but its lines begin like commands; "
+                onNotice($"warning: {name} is read as CSV, but has lines that begin like commands; "
                     + "--format commands runs them, and --format csv ends this warning");
                 return "csv";
             default:

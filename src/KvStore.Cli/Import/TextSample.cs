@@ -53,6 +53,10 @@ internal sealed class TextSample
     /// <summary>False if the file cannot be CSV.</summary>
     public bool HasDelimiter { get; }
 
+    /// <summary>Whether it has two columns, and its first key is no assignment, markup or sentence.</summary>
+    public bool IsPlainTable => Delimiters.Any(delimiter =>
+        !FirstLine.Split(delimiter)[0].AsSpan().ContainsAny("=<( ") && HasTwoColumns(delimiter));
+
     /// <param name="isNamedCsv">The name of the file then outweighs anything but a lack of columns.</param>
     public CommandLikeness Judge(bool isNamedCsv)
     {
@@ -63,12 +67,14 @@ internal sealed class TextSample
         if (found.Count > 0 && !HasDelimiter && (areMost || areUpperCase))
             return CommandLikeness.Certain;
         if (!areMost)
-            return CommandLikeness.None;
-        // The cell of a CSV file may be a script of many lines.
-        if (!Delimiters.Any(HasTwoColumns))
-            return isNamedCsv && names[0] is null ? CommandLikeness.Slight : CommandLikeness.Certain;
+            return areUpperCase && found.Exists(IsWrite) ? CommandLikeness.Slight : CommandLikeness.None;
+        // The first line may be a header, or begin a cell that has a script of many lines.
         var arePhrases = found.Exists(static name => name.Any(char.IsUpper) && name.Any(char.IsLower));
-        if (isNamedCsv || arePhrases || !found.Exists(IsWrite))
+        if (names[0] is null || arePhrases)
+            return CommandLikeness.Slight;
+        if (!Delimiters.Any(HasTwoColumns))
+            return CommandLikeness.Certain;
+        if (isNamedCsv || !found.Exists(IsWrite))
             return CommandLikeness.Slight;
         var areAll = found.Count == names.Count;
         return areUpperCase && areAll ? CommandLikeness.Certain

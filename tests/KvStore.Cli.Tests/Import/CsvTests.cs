@@ -163,12 +163,12 @@ public sealed class CsvTests : IDisposable
     [Theory]
     [InlineData("ttl", 9000)]
     [InlineData("TTL (ms)", 9)]
-    public async Task A_time_to_live_is_kept_and_other_columns_are_named_in_a_warning(string name, int ms)
+    public async Task A_time_to_live_is_kept_and_other_columns_are_named_in_a_warning(string name, int seconds)
     {
-        (await _server.ImportAsync($"key,value,{name},owner\na,1,9,ann\nb,2,-1,\nc,3\n")).ShouldBe(0);
+        (await _server.ImportAsync($"key,value,{name},owner\na,1,9000,ann\nb,2,-1.0,\nc,3\n")).ShouldBe(0);
 
         _server.Kv.Error.ShouldContain("columns left out: 'owner';");
-        "abc".Select(key => _server.Call("PTTL", $"{key}").Integer).ShouldBe([ms, -1, -1]);
+        "abc".Select(key => _server.Call("TTL", $"{key}").Integer).ShouldBe([seconds, -1, -1]);
     }
 
     [Fact]

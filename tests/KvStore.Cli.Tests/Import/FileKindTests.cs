@@ -26,6 +26,7 @@ public sealed class FileKindTests : IDisposable
     [InlineData("a", "127.0.0.1:6379> SET tags a,b\n", "a transcript")]
     [InlineData("a", "redis-cli SET tags a,b\n", "a shell script")]
     [InlineData("a.env", "HOSTS=a,b\n", "a configuration file")]
+    [InlineData("a", "Dear Ann,\nyes, no, or maybe.\n", "in no other format that kv knows")]
     [InlineData("a", "port 6379\nbind ::1\n", "neither columns nor known commands")]
     public async Task Another_kind_of_file_is_named(string name, string content, string kind)
     {
@@ -38,12 +39,14 @@ public sealed class FileKindTests : IDisposable
     [Theory]
     [InlineData("a", "set menu,12.50\nget started,/start\n", false)]
     [InlineData("a", "type\tplain text\necho\ton\n", false)]
-    [InlineData("a", "SET a b,1\nuser:1,2\n", false)]
+    [InlineData("a", "SET a b,1\nuser:1,2\n", true)]
+    [InlineData("a", "<b>Yes</b>,<b>Oui</b>\nk:2,1\n", false)]
+    [InlineData("a.conf", "limit:1,10\nlimit:2,20\n", false)]
     [InlineData("a", "REDIS:1,a\0b\n<b>,bold\n", false)]
-    [InlineData("a", "Copy link,Copier le lien\nSet as default,1\n", true)]
+    [InlineData("a", "Copy link,Copier le lien (2)\nSet as default,1\n", true)]
     [InlineData("a", "GET /index,200\nGET /about,404\n", true)]
     [InlineData("a.csv", "SET key value,writes\nDEL key,deletes\n", true)]
-    [InlineData("a.csv", "s:1,\"\nSET a 1\nSET b 2\nSET c 3\nSET d 4\n\"\ns:2,x\n", true)]
+    [InlineData("a", "s:1,\"\nSET a 1\nSET b 2\nSET c 3\nSET d 4\n\"\ns:2,x\n", true)]
     public async Task CSV_whose_keys_begin_like_commands_is_still_CSV(string name, string content, bool warns)
     {
         (await ImportAsync(name, content)).ShouldBe(0, _server.Kv.Error);

@@ -53,9 +53,11 @@ internal sealed record CsvColumns(int Key, int Value, int? Ttl, int Count)
     /// <exception cref="DamagedInputException">The cell has no such time.</exception>
     public long? TtlMsOf(CsvRows rows)
     {
-        if (Ttl is not { } column || rows.Cell(column).Trim() is "" or "-1")
+        var cell = Ttl is { } column ? rows.Cell(column).Trim() : [];
+        // Data frames write whole numbers in this way if their column has a gap.
+        cell = cell.EndsWith(".0") ? cell[..^2] : cell;
+        if (cell is "" or "-1")
             return null;
-        var cell = rows.Cell(column).Trim();
         var isNumber = long.TryParse(cell, NumberStyles.None, CultureInfo.InvariantCulture, out var ttl);
         if (isNumber && ttl > 0 && ttl <= MaxTtlMs / TtlUnitMs)
             return ttl * TtlUnitMs;

@@ -120,7 +120,8 @@ internal static class KeyTable
             Databases = DatabaseUse.BothArguments,
             Categories = ["keyspace", "dangerous"],
             Difference = "Rewrites every key of both databases, and other clients wait meanwhile. Refused above "
-                + "50,000 keys and members, or if they do not fit in one message between nodes (16 MB).",
+                + "50,000 keys and members, or if they do not fit in one message between nodes (16 MB). To replace a "
+                + "larger one, flush it and MOVE the other's keys. An import has no such limit.",
             Syntax = "index1 index2",
             Summary = "Swap two databases",
             Since = "4.0.0",

@@ -79,6 +79,22 @@ public sealed class SwapTests : IDisposable
         TargetKeys().ShouldBe(expected);
     }
 
+    [Fact]
+    public async Task A_compaction_rule_survives_a_swap()
+    {
+        _target.ActivateNewestProtocol();
+
+        await FollowAsync(
+        [
+            ["TS.CREATE s", "TS.CREATE sums", "TS.CREATERULE s sums AGGREGATION sum 10", "TS.ADD s 1 7"],
+            ["SELECT 1", "SET k v", "SWAPDB 0 1"],
+            ["TS.ADD s 25 1"],
+        ]);
+
+        _target.Call("SELECT", "1");
+        _target.Call("TS.GET", "sums").Items[1].ToString().ShouldBe("7");
+    }
+
     [Theory]
     [InlineData(16, "no database is empty")]
     [InlineData(2, "pins keep")]
