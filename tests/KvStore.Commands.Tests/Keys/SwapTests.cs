@@ -73,8 +73,11 @@ public sealed class SwapTests
         store.Resp(["SADD", "s", .. Enumerable.Range(0, members).Select(i => $"{i}".PadLeft(memberBytes))]);
         var writes = store.Replica.Status.LastNumber;
 
-        store.Resp("SWAPDB", "0", "1").ShouldStartWith("-ERR SWAPDB can rewrite at most");
+        var error = store.Resp("SWAPDB", "0", "1");
 
+        error.ShouldStartWith("-ERR SWAPDB can rewrite at most");
         store.Replica.Status.LastNumber.ShouldBe(writes);
+        error.ShouldContain("MOVE each key");
+        store.Resp("MOVE", "s", "0").ShouldBe(":1\r\n");
     }
 }

@@ -228,9 +228,11 @@ public sealed class FollowTests(ITestOutputHelper output)
     {
         await source.SayAsync("INCR rounds");
         var offset = (await source.SayAsync("ROLE")).Items[1].Integer;
+        // A sixth field lists the steps that remain of a swap.
         await Eventually.AreTrueAsync(
             async () => follower.HasExited
-                || ($"{await target.SayAsync("GET kv-import:checkpoint")}".Split(' ') is ["Following", _, var at, ..]
+                || ($"{await target.SayAsync("GET kv-import:checkpoint")}".Split(' ')
+                        is ["Following", _, var at, ..] and { Length: < 6 }
                     && long.Parse(at, CultureInfo.InvariantCulture) >= offset),
             () => follower.Output);
         follower.HasExited.ShouldBeFalse(follower.Output);
