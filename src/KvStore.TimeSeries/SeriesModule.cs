@@ -38,7 +38,7 @@ internal sealed class SeriesModule() : TypeModule(SeriesMembers.Kind, RedisName)
         ReadOnlySpan<byte> oldKey, ReadOnlySpan<byte> key, ref readonly CommandContext context) =>
         Compactions.Of(new(context.Keyspace, key.ToArray()), in context).OnRenamed(oldKey);
 
-    public override bool HasReferences => true;
+    public override IReadOnlyList<string> ReferenceFields { get; } = ["sourceKey", "rules"];
 
     public override bool IsReference(ReadOnlySpan<byte> name) => SeriesMembers.NamesReference(name);
 

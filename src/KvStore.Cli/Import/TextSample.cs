@@ -57,6 +57,7 @@ internal sealed class TextSample
     public bool IsPlainTable => Delimiters.Any(delimiter =>
         !FirstLine.Split(delimiter)[0].AsSpan().ContainsAny("=<( ") && HasTwoColumns(delimiter));
 
+    /// <summary>How much it looks like a file of commands.</summary>
     /// <param name="isNamedCsv">The name of the file then outweighs anything but a lack of columns.</param>
     public CommandLikeness Judge(bool isNamedCsv)
     {

@@ -15,6 +15,7 @@ public sealed record ModuleSettings(IReadOnlyList<(string Name, string Value)> V
     internal static ModuleSettings Of(ModuleDefaults defaults) =>
         new([.. defaults.Settings.Select(static setting => (setting.Name, setting.Value))]);
 
+    /// <summary>Reads them from a configuration.</summary>
     /// <exception cref="NodeSettingsException">A value is invalid.</exception>
     internal static ModuleSettings Read(Config config)
     {

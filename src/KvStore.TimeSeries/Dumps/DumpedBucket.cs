@@ -26,7 +26,7 @@ internal static class DumpedBucket
         _ => version is >= 3 and < 7 ? "dn" : "d",
     };
 
-    public static void Write(ModuleFields fields, Rule rule, in OpenBucket bucket)
+    public static void Write(ModuleFields fields, Rule rule, OpenBucket bucket)
     {
         var summary = bucket.Summary;
         var isEmpty = summary.Numbers <= 0;
@@ -104,7 +104,7 @@ internal static class DumpedBucket
     }
 
     // Redis's area includes the part from the start of the bucket to its first number.
-    private static void WriteWeighted(ModuleFields fields, Rule rule, in OpenBucket bucket)
+    private static void WriteWeighted(ModuleFields fields, Rule rule, OpenBucket bucket)
     {
         var (summary, start) = (bucket.Summary, Math.Max(bucket.Start, 0));
         var before = new Sample(bucket.BeforeTime, bucket.BeforeValue);

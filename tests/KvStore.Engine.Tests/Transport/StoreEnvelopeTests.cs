@@ -1,5 +1,4 @@
 using System.Text;
-using Akka.Serialization;
 
 namespace KvStore.Engine.Tests.Transport;
 

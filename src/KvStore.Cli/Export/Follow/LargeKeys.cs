@@ -93,6 +93,7 @@ internal sealed class LargeKeys(SourceNode source, ExportTarget writer, ExportTa
             foreach (var batch in spool.IsWhole ? spool.Batches() : [])
                 await writer.CommitAsync(batch);
             (copy.IsWhole, copy.LastFieldDeadlineMs) = (spool.IsWhole, spool.LastFieldDeadlineMs);
+            copy.UnstagedPayload = spool.UnstagedPayload;
             return null;
         }
         catch (Exception error)
@@ -144,6 +145,8 @@ internal sealed class LargeKeys(SourceNode source, ExportTarget writer, ExportTa
 
         public bool IsWhole { get; set; }
 
+        public byte[]? UnstagedPayload { get; set; }
+
         public long TookMs { get; set; }
 
         // Only the loop uses these.
@@ -160,14 +163,15 @@ internal sealed class LargeKeys(SourceNode source, ExportTarget writer, ExportTa
             var expires = ExpiresAtMs != -1 || LastFieldDeadlineMs != 0;
             if (expires)
                 yield return ["ZADD", ExportCheckpoint.DueKey, dueAtMs, member];
-            if (key.Database != 0)
-            {
+            if (key.Database != 0 && UnstagedPayload is null)
                 yield return ["MOVE", ExportCheckpoint.PartialKey, key.Database];
+            if (key.Database != 0)
                 yield return ["SELECT", key.Database];
-            }
             // RENAME would free the old value while other clients wait.
             yield return ["UNLINK", key.Name];
-            yield return ["RENAME", ExportCheckpoint.PartialKey, key.Name];
+            yield return UnstagedPayload is { } payload
+                ? ["RESTORE", key.Name, 0, payload]
+                : ["RENAME", ExportCheckpoint.PartialKey, key.Name];
             if (ExpiresAtMs >= 0)
                 yield return ["PEXPIREAT", key.Name, HeldDeadlines.Hold(ExpiresAtMs)];
             yield return ["SELECT", 0];

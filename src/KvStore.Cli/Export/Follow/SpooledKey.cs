@@ -2,6 +2,7 @@ using System.Text;
 using KvStore.Client;
 using KvStore.Migration.Errors;
 using KvStore.Migration.Import.Records;
+using KvStore.Migration.Import.Redis;
 using KvStore.Migration.Import.Writing;
 
 namespace KvStore.Cli.Export.Follow;
@@ -32,6 +33,9 @@ internal sealed class SpooledKey(KeyAddress address, TargetAbilities abilities) 
     /// <summary>The latest deadline of a field, as it was passed; 0 if none has one.</summary>
     public long LastFieldDeadlineMs { get; private set; }
 
+    /// <summary>A value that must be restored under its own name, since Redis would drop its references.</summary>
+    public byte[]? UnstagedPayload { get; private set; }
+
     public int MaxValueBytes => BatchBytes;
 
     public int MaxStringBytes => KeyCopier.MaxValueBytes;
@@ -48,7 +52,10 @@ internal sealed class SpooledKey(KeyAddress address, TargetAbilities abilities) 
     {
         if (abilities.ObstacleTo(payload) is { } obstacle)
             throw TargetAbilities.Unstorable(address, obstacle);
-        Restore(payload);
+        if (ModuleValues.TypeOf(payload) is { ReferenceFields.Count: > 0 })
+            UnstagedPayload = payload.ToArray();
+        else
+            Restore(payload);
         IsWhole = true;
     }
 

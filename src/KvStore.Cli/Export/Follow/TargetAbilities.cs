@@ -23,8 +23,8 @@ internal sealed record TargetAbilities(bool HasDocuments, bool HasFieldDeadlines
     /// <summary>The types of modules that it has too.</summary>
     public IReadOnlyList<string> ModuleTypes { get; init; } = [];
 
-    /// <summary>The versions of its modules by their names; empty if it does not list them.</summary>
-    public ILookup<string, long> ModuleVersions { get; init; } = Array.Empty<long>().ToLookup(static _ => "");
+    /// <summary>Its modules; empty if it does not list them.</summary>
+    public IReadOnlyList<(string Name, long Version)> Modules { get; init; } = [];
 
     /// <summary>Asks the target, and refuses one that cannot follow.</summary>
     public static async Task<TargetAbilities> AskAsync(SourceNode target)
@@ -41,13 +41,11 @@ internal sealed record TargetAbilities(bool HasDocuments, bool HasFieldDeadlines
         var modules = StoreCommands.Table.Types.Modules;
         KvValue[] commands = ["JSON.SET", "HPEXPIREAT", "XNACK", .. modules.Select(static m => m.View.Describe)];
         var known = (await target.AskAsync(["COMMAND", "INFO", .. commands])).Items;
+        var listed = (await target.TryAsync("MODULE", "LIST"))?.Items ?? [];
         return new(Has(0), Has(1), Has(2))
         {
             ModuleTypes = [.. modules.Where((_, i) => Has(3 + i)).Select(static module => module.TypeName)],
-            ModuleVersions = ((await target.TryAsync("MODULE", "LIST"))?.Items ?? []).ToLookup(
-                static module => $"{module.Find("name")}",
-                static module => module.Find("ver")?.Integer ?? long.MaxValue,
-                StringComparer.Ordinal),
+            Modules = [.. listed.Select(static m => ($"{m.Find("name")}", m.Find("ver")?.Integer ?? long.MaxValue))],
         };
 
         bool Has(int command) => known[command].Kind != ReplyKind.Null;
@@ -74,7 +72,7 @@ internal sealed record TargetAbilities(bool HasDocuments, bool HasFieldDeadlines
             return null;
         var input = new ByteCursor(payload[1..]);
         if (type.OldestReaderOf(RdbText.ReadLength(ref input)) is not var (module, version)
-            || ModuleVersions[module].All(installed => installed >= version))
+            || !Modules.Any(installed => installed.Name == module && installed.Version < version))
             return null;
         return $"{type.View.Titles} that need version {version / 10_000}.{version / 100 % 100} of the module {module}";
     }

@@ -44,8 +44,11 @@ internal abstract class ModuleValueType(byte kind, string typeName) : Collection
 
     public override ReadOnlySpan<byte> EncodingOf(MemberList members, EncodingLimits limits) => "raw"u8;
 
-    /// <summary>Whether values may name other keys. Redis's files keep that, but its DUMP leaves it out.</summary>
-    public virtual bool HasReferences => false;
+    /// <summary>
+    /// The fields of <see cref="ModuleView.Describe"/> that name other keys. Redis's files keep such references, but
+    /// its DUMP leaves them out.
+    /// </summary>
+    public virtual IReadOnlyList<string> ReferenceFields => [];
 
     /// <summary>Whether a member is such a reference.</summary>
     public virtual bool IsReference(ReadOnlySpan<byte> name) => false;

@@ -73,6 +73,7 @@ internal sealed class Comparison(IQuietSource source, SourceNode target, int max
         await Task.WhenAll(
             new KeyBatchReader(source.Node, database, expected, HeldDeadlines.Hold).ReadAsync(keys),
             new KeyBatchReader(target, database, found).ReadAsync(keys));
+        await Task.WhenAll(expected.AddReferencesAsync(source.Node), found.AddReferencesAsync(target));
         // After both reads, so that this time covers whatever expired between them.
         await source.RequireAsync();
         var nowMs = HeldDeadlines.Hold(source.NowMs);

@@ -64,7 +64,9 @@ internal sealed class DatabasePlaces
 
     // COPY source destination [DB number] [REPLACE]
     private KvValue[] RenumberCopy(KvValue[] words) => [.. words.Select((word, at) =>
-        at > 3 && words[at - 1].ToString().ToUpperInvariant() == "DB" ? Of(NumberAt(words, at)) : word)];
+        at > 3 && words[at - 1].ToString().Equals("DB", StringComparison.OrdinalIgnoreCase)
+            ? Of(NumberAt(words, at))
+            : word)];
 
     private void Exchange(int first, int second)
     {

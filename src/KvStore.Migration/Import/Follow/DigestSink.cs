@@ -1,8 +1,11 @@
 using System.IO.Hashing;
 using System.Runtime.InteropServices;
+using System.Text;
+using KvStore.Client;
 using KvStore.Commands;
 using KvStore.Commands.Values.Json;
 using KvStore.Commands.Values.Rdb;
+using KvStore.Commands.Views.Modules;
 using KvStore.Core.Memory;
 using KvStore.Core.Storage.Documents;
 using KvStore.DataTypes.HyperLogLogs;
@@ -20,6 +23,7 @@ namespace KvStore.Migration.Import.Follow;
 /// </summary>
 internal sealed class DigestSink(int maxValueBytes) : IRecordSink
 {
+    private readonly List<(byte[] Name, ModuleValueType Type)> _referring = [];
     private readonly XxHash128 _hash = new();
 
     // The key between Begin and End.
@@ -44,6 +48,7 @@ internal sealed class DigestSink(int maxValueBytes) : IRecordSink
         Group,
         Pending,
         Module,
+        Reference,
     }
 
     /// <summary>The documents with an <see cref="ExactNumber"/>. Their digests have the nearest double.</summary>
@@ -66,6 +71,21 @@ internal sealed class DigestSink(int maxValueBytes) : IRecordSink
         Begin(key, CollectionKind.String);
         Item(value);
         End();
+    }
+
+    /// <summary>
+    /// Adds the references in force to the digests of the keys that were read. A dump may lack them, or have ones to
+    /// deleted keys.
+    /// </summary>
+    public async Task AddReferencesAsync(SourceNode node)
+    {
+        var descriptions =
+            await node.SendAllAsync(_referring.Select(static key => (KvValue[])[key.Type.View.Describe, key.Name]));
+        foreach (var ((name, type), description) in _referring.Zip(descriptions))
+        {
+            foreach (var word in type.ReferenceFields.SelectMany(f => ModuleValues.WordsOf(description.Find(f))))
+                Digests[name].Sum += HashOf(Part.Reference, 0, Encoding.Latin1.GetBytes(word));
+        }
     }
 
     // The readers of a server pass only the values of modules as payloads.
@@ -170,13 +190,12 @@ internal sealed class DigestSink(int maxValueBytes) : IRecordSink
     {
         if (ModuleValues.MembersOf(payload, maxValueBytes) is not { } members)
             return HashOf(Part.Module, 0, payload);
+        var type = StoreCommands.Table.Types.ModuleOf(members[0].Name[0])!;
+        if (type.ReferenceFields.Count > 0)
+            _referring.Add((_name, type));
         var sum = UInt128.Zero;
-        foreach (var (name, value) in members)
-        {
-            // Each server drops the references to a deleted key at a time of its own.
-            if (!StoreCommands.Table.Types.ModuleOf(name[0])!.IsReference(name))
-                sum += HashOf(Part.Module, 0, name, value);
-        }
+        foreach (var (name, value) in members.Where(member => !type.IsReference(member.Name)))
+            sum += HashOf(Part.Module, 0, name, value);
         return sum;
     }
 

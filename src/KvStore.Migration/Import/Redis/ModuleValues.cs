@@ -46,7 +46,7 @@ internal static class ModuleValues
     public static async Task<ReadOnlyMemory<byte>> CompleteAsync(
         SourceNode node, byte[] key, ReadOnlyMemory<byte> payload, int maxValueBytes)
     {
-        if (TypeOf(payload.Span) is not { HasReferences: true } type
+        if (TypeOf(payload.Span) is not { ReferenceFields.Count: > 0 } type
             || await node.TryAsync(type.View.Describe, key) is not { } description
             || MembersOf(payload.Span, maxValueBytes) is not { } members
             || !type.TryAddReferences(members, field => [.. WordsOf(description.Find(field))]))
@@ -59,7 +59,8 @@ internal static class ModuleValues
         && StoreCommands.Table.Types.Modules.Cast<TypeModule>().SelectMany(static module => module.Commands)
             .Any(spec => spec.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
 
-    private static IEnumerable<string> WordsOf(Reply? reply) => reply switch
+    /// <summary>The scalars in a reply, with one character for each byte.</summary>
+    public static IEnumerable<string> WordsOf(Reply? reply) => reply switch
     {
         null or { Kind: ReplyKind.Null } => [],
         { Kind: ReplyKind.Array or ReplyKind.Map } => reply.Items.SelectMany(WordsOf),

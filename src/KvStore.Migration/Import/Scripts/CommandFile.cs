@@ -30,6 +30,7 @@ internal static class CommandFile
     /// <summary>Redis's own limit for an argument.</summary>
     private const int MaxLineBytes = 512 * 1024 * 1024;
 
+    /// <summary>Reads commands in RESP.</summary>
     /// <exception cref="DamagedInputException">The file is not valid RESP, or ends inside a command.</exception>
     public static IEnumerable<FileCommand> ReadResp(Stream file)
     {
@@ -41,6 +42,7 @@ internal static class CommandFile
             throw DamagedInputException.AtByte(reader.Start, "the file ends inside this command");
     }
 
+    /// <summary>Reads one command from each line.</summary>
     /// <exception cref="DamagedInputException">A line cannot be split into words.</exception>
     public static IEnumerable<FileCommand> ReadTyped(TextFile file)
     {

@@ -90,7 +90,8 @@ internal sealed class CommandImport(ConnectOptions node, string name, IImportObs
     {
         "SELECT" when Database is not null => "the file selects its own database, so --db does not apply",
         "CONNECT" => "CONNECT is not supported; choose the server with --at",
-        "CLIENT" when command.Words is [_, var verb, ..] && verb.ToString().ToUpperInvariant() == "REPLY" =>
+        "CLIENT" when command.Words is [_, var verb, ..]
+            && verb.ToString().Equals("REPLY", StringComparison.OrdinalIgnoreCase) =>
             "CLIENT REPLY would hide failures; remove it",
         // These do not have exactly one reply.
         "SUBSCRIBE" or "PSUBSCRIBE" or "SSUBSCRIBE" or "UNSUBSCRIBE" or "PUNSUBSCRIBE" or "SUNSUBSCRIBE" or "MONITOR"
