@@ -5,6 +5,7 @@ using KvStore.Commands.Views.Modules;
 using KvStore.DataTypes.Hashes;
 using KvStore.DataTypes.Streams;
 using KvStore.Migration.Errors;
+using KvStore.Migration.Import.Redis;
 
 namespace KvStore.Migration.Export;
 
@@ -76,7 +77,7 @@ internal sealed class RdbWriter
     {
         if (ModuleDump.IsOwn(payload))
         {
-            OwnValue.Write(_buffer, key, payload);
+            OwnValue.Write(_buffer, new(key.Database, key.Name, key.ExpiresAtMs < 0 ? null : key.ExpiresAtMs), payload);
             return;
         }
         // Only a server other than KvStore dumps encodings that the file's header does not allow.

@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Text;
 using KvStore.Commands.Values.Rdb;
 using KvStore.Core.Storage;
-using KvStore.Migration.Export;
 using KvStore.Migration.Import.Records;
 
 namespace KvStore.Migration.Import.Redis;
@@ -174,7 +173,7 @@ internal sealed class RdbRecordReader(
         }
         if (!OwnValue.TryRead(field, out var key, out var payload))
             throw DamagedInputException.AtByte(file.RecordStart, "a value in KvStore's own layout is malformed");
-        var expiresAtMs = key.ExpiresAtMs < 0 ? (long?)null : mapDeadline?.Invoke(key.ExpiresAtMs) ?? key.ExpiresAtMs;
+        var expiresAtMs = mapDeadline is not null && key.ExpiresAtMs is { } atMs ? mapDeadline(atMs) : key.ExpiresAtMs;
         sink.Dump(new RecordKey(key.Database, key.Name, expiresAtMs), payload);
     }
 

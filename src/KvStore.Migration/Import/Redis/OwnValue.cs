@@ -2,8 +2,9 @@ using System.Buffers;
 using System.Buffers.Binary;
 using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views.Modules;
+using KvStore.Migration.Import.Records;
 
-namespace KvStore.Migration.Export;
+namespace KvStore.Migration.Import.Redis;
 
 /// <summary>
 /// A key of an RDB file whose layout only KvStore reads. It is an auxiliary field, because Redis skips an unknown one,
@@ -22,14 +23,14 @@ internal static class OwnValue
 
     public static ReadOnlySpan<byte> Field => "kvstore-value"u8;
 
-    public static void Write(IBufferWriter<byte> output, ExportedKey key, ReadOnlySpan<byte> payload)
+    public static void Write(IBufferWriter<byte> output, RecordKey key, ReadOnlySpan<byte> payload)
     {
         output.Write([AuxiliaryField]);
         RdbText.Write(output, Field);
         RdbText.WriteLength(output, checked(HeadBytes + key.Name.Length + payload.Length));
         Span<byte> head = stackalloc byte[HeadBytes];
         BinaryPrimitives.WriteInt32LittleEndian(head, key.Database);
-        BinaryPrimitives.WriteInt64LittleEndian(head[ExpiryAt..], key.ExpiresAtMs);
+        BinaryPrimitives.WriteInt64LittleEndian(head[ExpiryAt..], key.ExpiresAtMs ?? -1);
         BinaryPrimitives.WriteInt32LittleEndian(head[KeyLengthAt..], key.Name.Length);
         output.Write(head);
         output.Write(key.Name);
@@ -37,12 +38,12 @@ internal static class OwnValue
     }
 
     /// <summary>Reads the string of such a field. False if it is malformed.</summary>
-    public static bool TryRead(ReadOnlySpan<byte> text, out ExportedKey key, out ReadOnlySpan<byte> payload)
+    public static bool TryRead(ReadOnlySpan<byte> text, out RecordKey key, out ReadOnlySpan<byte> payload)
     {
         var input = new ByteCursor(text);
         var (database, expiresAtMs) = ((int)input.LittleEndian(sizeof(int)), input.LittleEndian(sizeof(long)));
         var name = input.Take((uint)input.LittleEndian(sizeof(int)));
-        key = new(database, name.ToArray(), Type: "", expiresAtMs);
+        key = new(database, name, expiresAtMs < 0 ? null : expiresAtMs);
         payload = text[^input.Remaining..];
         return !input.HasFailed && database >= 0 && ModuleDump.IsOwn(payload) && DumpPayload.IsSound(payload);
     }
