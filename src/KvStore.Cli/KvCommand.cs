@@ -36,6 +36,7 @@ internal static class KvCommand
         catch (UsageException error)
         {
             terminal.WriteError($"kv: {error.Message} (see kv --help)");
+            terminal.Suggest(error.Suggestion);
             return ExitCode.Usage;
         }
         if (line.Help || line.Version)

@@ -17,9 +17,6 @@ public sealed record HoconUnknownKey(string Path, SourcePosition Position, strin
 /// </summary>
 public static class HoconUnknownKeys
 {
-    /// <summary>Longer keys get no suggestion: the distance costs the product of the lengths.</summary>
-    private const int MaxSuggestedLength = 64;
-
     /// <summary>
     /// The keys below <paramref name="prefix"/> that the reference does not have, in the order of the configuration.
     /// </summary>
@@ -58,7 +55,8 @@ public static class HoconUnknownKeys
             var full = $"{path}.{HoconPath.Quote(key)}";
             if (known.FindKey(key) is not { } expected)
             {
-                var suggestion = Suggest(key, known.Keys) is { } close ? $"{path}.{HoconPath.Quote(close)}" : null;
+                var close = Spelling.Nearest(key, known.Keys);
+                var suggestion = close is null ? null : $"{path}.{HoconPath.Quote(close)}";
                 found.Add(new HoconUnknownKey(full, actual.KeyPosition(key)!.Value, suggestion));
             }
             else if (value is HoconObject inner && expected is HoconObject knownInner)
@@ -66,45 +64,5 @@ public static class HoconUnknownKeys
                 Compare(inner, knownInner, full, found);
             }
         }
-    }
-
-    private static string? Suggest(string key, IReadOnlyList<string> candidates)
-    {
-        if (key.Length > MaxSuggestedLength)
-            return null;
-        string? best = null;
-        var bestDistance = Math.Max(1, key.Length / 3) + 1;
-        foreach (var candidate in candidates)
-        {
-            if (candidate.Length > MaxSuggestedLength)
-                continue;
-            var distance = Distance(key, candidate);
-            if (distance < bestDistance)
-                (best, bestDistance) = (candidate, distance);
-        }
-        return best;
-    }
-
-    /// <summary>
-    /// Edits (insert, delete, replace, swap neighbours) from one word to the other: optimal string alignment.
-    /// </summary>
-    private static int Distance(string from, string to)
-    {
-        int[] beforePrevious = [];
-        var previous = Enumerable.Range(0, to.Length + 1).ToArray();
-        for (var i = 1; i <= from.Length; i++)
-        {
-            var current = new int[to.Length + 1];
-            current[0] = i;
-            for (var j = 1; j <= to.Length; j++)
-            {
-                var same = from[i - 1] == to[j - 1];
-                current[j] = Math.Min(Math.Min(previous[j] + 1, current[j - 1] + 1), previous[j - 1] + (same ? 0 : 1));
-                if (i > 1 && j > 1 && from[i - 1] == to[j - 2] && from[i - 2] == to[j - 1])
-                    current[j] = Math.Min(current[j], beforePrevious[j - 2] + 1);
-            }
-            (beforePrevious, previous) = (previous, current);
-        }
-        return previous[to.Length];
     }
 }

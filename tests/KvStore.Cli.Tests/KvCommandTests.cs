@@ -165,7 +165,7 @@ public sealed class KvCommandTests
     {
         (await RunAsync(["--nope", "6100"])).ShouldBe(ExitCode.Usage);
         Error.ShouldBe(
-            "kv: unknown option '--nope'; options go before the endpoint (see kv --help)\n");
+            "kv: unknown option '--nope' (see kv --help)\n");
     }
 
     [Fact]

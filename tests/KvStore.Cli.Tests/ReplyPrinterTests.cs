@@ -49,7 +49,7 @@ public sealed class ReplyPrinterTests
         reader.TryRead(out var reply).ShouldBeTrue();
         var output = new ArrayBufferWriter<byte>();
 
-        OutlinePrinter.Write(output, reply);
+        new OutlinePrinter(showsEmpty: false).Write(output, reply);
 
         Encoding.UTF8.GetString(output.WrittenSpan)
             .ShouldBe("results:\n  - id: é\n    fields:\n      v: \"\\x1b\\n\"\ntotal: 1\n");

@@ -148,17 +148,4 @@ public sealed class SessionTests
     private Task<int> PipeAsync(ScriptedServer server, string input) =>
         KvCommand.RunAsync(
             [server.Port], new Terminal(new MemoryStream(Encoding.Latin1.GetBytes(input)), _output, _error));
-
-    private sealed class TypedLines(params string[] lines) : ILineSource
-    {
-        private int _next;
-
-        public List<string> Prompts { get; } = [];
-
-        public Task<byte[]?> ReadAsync(string prompt)
-        {
-            Prompts.Add(prompt);
-            return Task.FromResult(_next < lines.Length ? Encoding.UTF8.GetBytes(lines[_next++]) : null);
-        }
-    }
 }

@@ -50,7 +50,12 @@ internal sealed record ClusterArguments(string Verb, string? Address)
         if (words.Count == 0)
             throw new UsageException($"cluster takes a verb: {all}");
         if (!Verbs.TryGetValue(words[0], out var takesAddress))
-            throw new UsageException($"unknown cluster verb '{PasswordMask.Apply(words[0])}'; use one of {all}");
+        {
+            throw new UsageException($"unknown cluster verb '{PasswordMask.Apply(words[0])}'; use one of {all}")
+            {
+                Suggestion = Spelling.Nearest(words[0], Verbs.Keys),
+            };
+        }
         if (words is ["remove"])
             throw new UsageException("cluster remove takes the name of a node, such as n3");
         if (takesAddress && words.Count == 1)

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text;
 using KvStore.Client;
-using KvStore.Commands;
 using KvStore.Migration.Connections;
 using KvStore.Migration.Errors;
 
@@ -33,6 +32,8 @@ internal sealed record CommandLine : ConnectOptions
     /// <summary>What to do with the data, instead of a command; null for one.</summary>
     public DataArguments? Data { get; private init; }
 
+    private TargetOptions Target { get; init; } = new();
+
     /// <summary>Reads the words behind <c>kv</c>.</summary>
     /// <exception cref="UsageException">The words make no sense.</exception>
     public static CommandLine Parse(ReadOnlySpan<string> words)
@@ -40,43 +41,86 @@ internal sealed record CommandLine : ConnectOptions
         var line = new CommandLine();
         var at = 0;
         for (; at < words.Length && words[at].StartsWith('-'); at++)
-            line = line.Option(words, ref at);
+            line = NamesHost(words[at..]) ? line.WithHost(words[++at]) : line.Option(words, ref at);
         if (line.Help || line.Version)
             return line;
         if (at < words.Length && ClusterArguments.Begin(words[at..]))
-            return line.ParseCluster(words[(at + 1)..]).WithoutLevel();
+            return line.ParseCluster(words[(at + 1)..]).WithoutCommandOptions();
         if (at < words.Length && DataArguments.Begin(words[at..]))
-            return line.ParseData(words[at], words[(at + 1)..]).WithoutLevel();
-        if (line.Endpoint is not null)
-            throw new UsageException(
-                "--at is an option of 'kv cluster' and the other verbs; for a command, omit --at");
-        // A slip in a command is likelier than a host with neither a dot nor a port, where more words follow.
-        if (words[at..] is [var first, var second, ..]
-            && first.All(char.IsAsciiLetter)
-            && !IsCommand(first)
-            && !second.All(char.IsAsciiDigit))
-            throw new UsageException($"'{first}' is not a command; if it is a host, add a port");
-        var taken = 0;
-        var endpoint = at == words.Length || IsCommand(words[at])
-            ? ClusterArguments.DefaultEndpoint
-            : Endpoint.Take(words[at..], out taken);
-        var command = new List<byte[]>();
-        foreach (var word in words[(at + taken)..])
-            command.Add(Encoding.UTF8.GetBytes(word));
-        return line with { Endpoint = endpoint, Command = command };
+            return line.ParseData(words[at], words[(at + 1)..]).WithoutCommandOptions();
+        return line.ParseCommand(words[at..]);
     }
 
     /// <summary>The same command line for another node.</summary>
     public CommandLine At(Endpoint endpoint) => this with { Endpoint = endpoint };
 
-    // Keys are numbers too: "get 42" reads one. A host of such a name is written get:42.
-    private static bool IsCommand(string first) =>
-        StoreCommands.Table.All.Any(command => command.Name == first.ToLowerInvariant());
+    // "-h" also asks for help, as in "kv -h backup".
+    private static bool NamesHost(ReadOnlySpan<string> words) =>
+        words is ["-h", [not '-', ..] host, ..]
+        && !KnownWords.Contain(host)
+        && !host.All(char.IsAsciiDigit)
+        && Uri.CheckHostName(host) != UriHostNameType.Unknown;
 
-    // To pass it over would let a backup look stronger than it is.
-    private CommandLine WithoutLevel() => Consistency is null || Data?.Verb is "import" or "export"
-        ? this
-        : throw new UsageException("--consistency is an option of commands, not of 'kv cluster' and the other verbs");
+    private CommandLine WithHost(string host) => this with { Target = Target with { Host = host.Trim('[', ']') } };
+
+    private CommandLine WithUrl(string url) => this with { Target = Target with { Url = url } };
+
+    private CommandLine ParseCommand(ReadOnlySpan<string> words)
+    {
+        if (Endpoint is not null)
+            throw new UsageException(
+                "--at is an option of 'kv cluster' and the other verbs; for a command, omit --at");
+        var taken = words is [var first, ..] && Target.Url is null && TargetOptions.IsUrl(first) ? 1 : 0;
+        var line = (taken == 1 ? WithUrl(words[0]) : this).WithTarget();
+        var endpoint = line.Endpoint ?? TakeEndpoint(words, out taken);
+        var command = new List<byte[]>();
+        foreach (var word in words[taken..])
+            command.Add(Encoding.UTF8.GetBytes(word));
+        return line with { Endpoint = endpoint, Command = command };
+    }
+
+    private static Endpoint TakeEndpoint(ReadOnlySpan<string> words, out int taken)
+    {
+        taken = 0;
+        // Keys are numbers too: "get 42" reads one. A host of such a name is written get:42.
+        if (words.IsEmpty || KnownWords.IsCommand(words[0]))
+            return ClusterArguments.DefaultEndpoint;
+        try
+        {
+            // A slip in a command is likelier than a host with neither a dot nor a port, where more words follow.
+            if (words is [var first, var second, ..] && first.All(char.IsAsciiLetter) && !second.All(char.IsAsciiDigit))
+                throw new UsageException($"'{first}' is not a command; if it is a host, add a port");
+            return Endpoint.Take(words, out taken);
+        }
+        catch (UsageException error)
+        {
+            throw new UsageException(error.Message) { Suggestion = KnownWords.VerbOrCommandLike(words[0]) };
+        }
+    }
+
+    private CommandLine WithTarget() => Target.ApplyTo(this);
+
+    private CommandLine WithNodeOfVerb()
+    {
+        var line = WithTarget();
+        return line.At(line.Endpoint ?? ClusterArguments.DefaultEndpoint);
+    }
+
+    // To pass them over would let a backup look stronger, or a restore narrower, than it is.
+    private CommandLine WithoutCommandOptions()
+    {
+        if (Consistency is not null && Data?.Verb is not ("import" or "export"))
+            throw new UsageException("--consistency is an option of commands, not of 'kv cluster' and the other verbs");
+        if (Database is not null)
+            throw new UsageException("only some verbs take a database, as --db N after the verb");
+        return this;
+    }
+
+    // After a verb, "-h WORD" may be a call for help before a file's name, unless there is a port too.
+    private CommandLine OptionOfVerb(ReadOnlySpan<string> words, ref int at) =>
+        NamesHost(words[at..]) && (Target.Port is not null || words.Contains("-p"))
+            ? WithHost(words[++at])
+            : Option(words, ref at);
 
     private CommandLine ParseCluster(ReadOnlySpan<string> words)
     {
@@ -90,14 +134,14 @@ internal sealed record CommandLine : ConnectOptions
             else if (words[at] == "--yes" && words.Contains("remove"))
                 isConfirmed = true;
             else if (words[at].StartsWith('-'))
-                line = line.Option(words, ref at);
+                line = line.OptionOfVerb(words, ref at);
             else
                 plain.Add(words[at]);
         }
         if (line.Help || line.Version)
             return line;
         var cluster = ClusterArguments.Parse(plain) with { IsForced = isForced, IsConfirmed = isConfirmed };
-        return line with { Cluster = cluster, Endpoint = line.Endpoint ?? ClusterArguments.DefaultEndpoint };
+        return line.WithNodeOfVerb() with { Cluster = cluster };
     }
 
     private CommandLine ParseData(string verb, ReadOnlySpan<string> words)
@@ -113,7 +157,7 @@ internal sealed record CommandLine : ConnectOptions
             else if (DataArguments.TakeOption(verb, words, ref at) is { } option)
                 options.Add(option);
             else if (words[at].StartsWith('-') && (words[at], verb) is not ("-", "import" or "export"))
-                line = line.Option(words, ref at);
+                line = line.OptionOfVerb(words, ref at);
             else
                 plain.Add(words[at]);
         }
@@ -121,7 +165,7 @@ internal sealed record CommandLine : ConnectOptions
             return line;
         var data = DataArguments.Create(
             verb, plain, flags, options.ToLookup(static o => o.Name, static o => o.Value, StringComparer.Ordinal));
-        return line with { Data = data, Endpoint = line.Endpoint ?? ClusterArguments.DefaultEndpoint };
+        return line.WithNodeOfVerb() with { Data = data };
     }
 
     private AccessOptions? AccessOption(string option, string value, ref int at)
@@ -174,7 +218,15 @@ internal sealed record CommandLine : ConnectOptions
                 return this with { Timeout = Seconds(value) };
             case "--at":
                 at++;
-                return this with { Endpoint = EndpointOf(value) };
+                return WithNode(value);
+            case "-p":
+                at++;
+                return this with { Target = Target with { Port = value } };
+            case "-u":
+                at++;
+                return WithUrl(value);
+            case "-n" or "--db":
+                return this with { Target = Target with { Database = TargetOptions.DatabaseOf(words[at++], value) } };
             case "--consistency":
                 at++;
                 return this with { Consistency = LevelOf(value) };
@@ -183,19 +235,23 @@ internal sealed record CommandLine : ConnectOptions
             case var other when other.StartsWith("--timeout=", StringComparison.Ordinal):
                 return this with { Timeout = Seconds(other[10..]) };
             case var other when other.StartsWith("--at=", StringComparison.Ordinal):
-                return this with { Endpoint = EndpointOf(other[5..]) };
+                return WithNode(other[5..]);
+            case "-a" or "--pass":
+                throw new UsageException(
+                    $"give the password in --password-file FILE, or in the variable {AccessOptions.PasswordVariable}");
             case var other when AccessOption(other, value, ref at) is { } access:
                 return this with { Access = access };
             case var other:
-                throw new UsageException(
-                    $"unknown option '{PasswordMask.Apply(other)}'; options go before the endpoint");
+                throw new UsageException($"unknown option '{PasswordMask.Apply(other)}'");
         }
     }
 
-    private static Endpoint EndpointOf(string text) =>
-        text.Length > 0
-            ? Endpoint.Take([text], out _)
-            : throw new UsageException("--at takes an endpoint, such as 6100 or 10.0.0.5:6100");
+    private CommandLine WithNode(string text)
+    {
+        if (text.Length == 0)
+            throw new UsageException("--at takes an endpoint, such as 6100 or 10.0.0.5:6100");
+        return TargetOptions.IsUrl(text) ? WithUrl(text) : At(Endpoint.Take([text], out _));
+    }
 
     private static KvConsistency LevelOf(string text) =>
         text.All(char.IsAsciiLetter) && Enum.TryParse<KvConsistency>(text, ignoreCase: true, out var level)

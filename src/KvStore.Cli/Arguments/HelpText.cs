@@ -15,6 +15,7 @@ internal static class HelpText
           kv [options] HOST:PORT [COMMAND ...]       kv 10.0.0.5:6100 GET name
           kv [options] HOST PORT [COMMAND ...]       kv localhost 6100 INCRBY visits -1
           kv [options] SOCKET [COMMAND ...]          kv /run/kv.sock GET name
+          kv [options] URL [COMMAND ...]             kv redis://10.0.0.5:6100/3 GET name
 
           kv cluster VERB [options]                  kv cluster show --at 10.0.0.5:6100
           kv VERB [options]                          kv verify --at 10.0.0.5:6100
@@ -148,6 +149,9 @@ internal static class HelpText
                                            (created if missing), or show when certificates expire
 
           --at ENDPOINT      the node for cluster and data verbs: PORT, HOST:PORT or SOCKET (default: localhost:6100)
+          -h HOST, -p PORT   the node, as in redis-cli; after a verb, -h needs -p
+          -u URL             the node, login and database: redis://[USER:PASSWORD@]HOST[:PORT][/DB], or rediss://
+          -n N, --db N       the database of commands (default: 0)
           --consistency L    default, one, leader, quorum, all or linearizable (without it: the user's or the node's)
           --user NAME        authenticate as this user (default: "default")
           --password-file F  read the password from this file (default: the variable REDISCLI_AUTH)

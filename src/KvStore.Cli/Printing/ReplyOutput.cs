@@ -16,7 +16,7 @@ internal static class ReplyOutput
         if (line.Json)
             JsonPrinter.Write(text, reply);
         else if (asOutline)
-            OutlinePrinter.Write(text, reply);
+            new OutlinePrinter(showsEmpty: terminal.IsInteractive).Write(text, reply);
         else
             ReplyPrinter.Write(text, reply);
         if (reply.IsError && !line.Json)
@@ -29,9 +29,15 @@ internal static class ReplyOutput
     /// <summary>Prints a reply, and after an error a hint if <paramref name="command"/> looks mistyped.</summary>
     public static int Print(Reply reply, IReadOnlyList<byte[]> command, CommandLine line, Terminal terminal)
     {
-        var exitCode = Print(reply, line, terminal, OutlinePrinter.Suits(command, reply));
-        if (reply.IsError && !line.Json && HintFor(reply.ToString(), command) is { } hint)
+        var asOutline = OutlinePrinter.Suits(command, reply)
+            || (terminal.IsInteractive && OutlinePrinter.IsDeep(reply));
+        var exitCode = Print(reply, line, terminal, asOutline);
+        if (!reply.IsError || line.Json)
+            return exitCode;
+        if (HintFor(reply.ToString(), command) is { } hint)
             terminal.WriteError($"kv: {hint}");
+        else
+            terminal.Suggest(KnownWords.CommandLike(command, reply.ToString()));
         return exitCode;
     }
 

@@ -52,6 +52,13 @@ internal sealed class Terminal(Stream input, Stream output, Stream error)
         Error.Flush();
     }
 
+    /// <summary>Tells a person what a mistyped word probably stands for. Scripts see only the error.</summary>
+    public void Suggest(string? word)
+    {
+        if (word is not null && IsInteractive)
+            WriteError($"kv: did you mean '{word}'?");
+    }
+
     // Reports repeat names and errors that came from a node. Help texts may have CRLF from their source file.
     private static ReadOnlySpan<byte> Printable(string line)
     {

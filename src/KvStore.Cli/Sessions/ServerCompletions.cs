@@ -14,7 +14,9 @@ namespace KvStore.Cli.Sessions;
 /// </summary>
 /// <param name="endpoint">The server.</param>
 /// <param name="patience">For the connection, and for each answer.</param>
-internal sealed class ServerCompletions(Endpoint endpoint, TimeSpan patience) : ICompletions, IDisposable
+/// <param name="database">The database whose keys are offered; null for database 0.</param>
+internal sealed class ServerCompletions(Endpoint endpoint, TimeSpan patience, SelectedDatabase? database = null)
+    : ICompletions, IDisposable
 {
     /// <summary>A person would rather go on typing than wait longer.</summary>
     public static readonly TimeSpan PersonsPatience = TimeSpan.FromSeconds(1);
@@ -29,6 +31,7 @@ internal sealed class ServerCompletions(Endpoint endpoint, TimeSpan patience) : 
 
     private NodeConnection? _connection;
     private IReadOnlyDictionary<string, CommandDocs>? _commands;
+    private bool _hasLeftDatabase0;
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<string>> FindAsync(string text)
@@ -110,6 +113,8 @@ internal sealed class ServerCompletions(Endpoint endpoint, TimeSpan patience) : 
 
     private async Task<IReadOnlyList<string>> KeysAsync(string begun)
     {
+        if (!await TrySelectAsync())
+            return [];
         var pattern = new StringBuilder();
         foreach (var c in begun)
             pattern.Append(c is '*' or '?' or '[' or ']' or '\\' ? "\\" : "").Append(c);
@@ -127,6 +132,14 @@ internal sealed class ServerCompletions(Endpoint endpoint, TimeSpan patience) : 
                 break;
         }
         return [.. found];
+    }
+
+    // A user who stays in database 0 need not be allowed to SELECT.
+    private async Task<bool> TrySelectAsync()
+    {
+        var number = database?.Number ?? 0;
+        _hasLeftDatabase0 |= number != 0;
+        return !_hasLeftDatabase0 || await AskAsync("SELECT", $"{number}") is not null;
     }
 
     private static string Quote(ReadOnlySpan<byte> key)

@@ -17,6 +17,7 @@ namespace KvStore.Cli.Sessions;
 internal sealed class Session(CommandLine line, Terminal terminal)
 {
     private readonly bool _isInteractive = terminal.Prompt is not null;
+    private readonly SelectedDatabase _database = new(line.Database ?? 0);
     private NodeConnection? _connection;
     private bool _hasChosenConsistency;
 
@@ -24,13 +25,13 @@ internal sealed class Session(CommandLine line, Terminal terminal)
     public async Task<int> RunAsync()
     {
         var exitCode = ExitCode.Ok;
-        using var completions = new ServerCompletions(line.Endpoint!, ServerCompletions.PersonsPatience);
+        using var completions = new ServerCompletions(line.Endpoint!, ServerCompletions.PersonsPatience, _database);
         var lines = terminal.Prompt?.Invoke(completions) ?? new PipedLines(terminal.Input);
         try
         {
             _connection = await NodeConnection.OpenAsync(line);
-            var prompt = _connection.Address + "> ";
-            while (await lines.ReadAsync(prompt) is { } text)
+            var address = _connection.Address;
+            while (await lines.ReadAsync(PromptAt(address)) is { } text)
             {
                 if (!TextLine.TrySplit(text, out var command, out var fault))
                 {
@@ -54,6 +55,9 @@ internal sealed class Session(CommandLine line, Terminal terminal)
         }
     }
 
+    private string PromptAt(string address) =>
+        _database.Number == 0 ? $"{address}> " : $"{address}[{_database.Number}]> ";
+
     private async Task<int> ExecuteAsync(IReadOnlyList<byte[]> command)
     {
         if (_isInteractive && IsWord(command[0], "HELP"u8))
@@ -70,7 +74,8 @@ internal sealed class Session(CommandLine line, Terminal terminal)
         {
             if (_connection is null)
             {
-                _connection = await NodeConnection.OpenAsync(line);
+                _database.ForgetTransaction();
+                _connection = await NodeConnection.OpenAsync(line with { Database = _database.Number });
                 var level = line.Consistency is null
                     ? "the node's default consistency level"
                     : "the level of --consistency";
@@ -81,6 +86,7 @@ internal sealed class Session(CommandLine line, Terminal terminal)
             if (SubscriberCommand.Is(command))
                 return await SubscriberCommand.RunAsync(_connection, command, line, terminal);
             var reply = await _connection.SendAsync(command);
+            _database.Observe(command, reply);
             _hasChosenConsistency |= command.Count > 1 && IsWord(command[0], "CONSISTENCY"u8);
             if (reply.Items.Count == 0
                 && reply.Kind is ReplyKind.Array or ReplyKind.Map or ReplyKind.Set

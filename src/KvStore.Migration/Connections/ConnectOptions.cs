@@ -20,4 +20,7 @@ internal record ConnectOptions
 
     /// <summary>The level of the commands; null for the default of the user or the node.</summary>
     public KvConsistency? Consistency { get; init; }
+
+    /// <summary>The database of the commands; null if none was named.</summary>
+    public int? Database { get; init; }
 }

@@ -31,7 +31,7 @@ internal sealed record Endpoint(string Host, int Port)
         // Neither the resolver nor the errors below may see a password.
         if (first.AsSpan().ContainsAny('@', '=') || first.Contains(":/", StringComparison.Ordinal))
             throw new UsageException(
-                "an endpoint is host:port, not a URL or a connection string; use --user, --password-file and --tls");
+                "an endpoint is host:port, not a connection string; use --user, --password-file and --tls");
         if (first.Length > 0 && !first.AsSpan().ContainsAnyExceptInRange('0', '9'))
             return new Endpoint("localhost", PortOf(first));
         var colon = first.LastIndexOf(':');

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using System.Threading.Channels;
 using KvStore.Client;
@@ -46,18 +47,19 @@ internal sealed class NodeConnection : IDisposable
         return node;
     }
 
-    /// <summary>Connects for a person's commands, at the level that the options ask for.</summary>
+    /// <summary>Connects for a person's commands, with the level and the database that the options name.</summary>
     /// <exception cref="NoConnectionException">No address answered in time.</exception>
-    /// <exception cref="RefusedException">The node refuses the level.</exception>
+    /// <exception cref="RefusedException">The node refuses the level or the database.</exception>
     public static async Task<NodeConnection> OpenAsync(ConnectOptions options)
     {
         var node = await OpenAsync(options.Endpoint!, options.Timeout);
-        if (options.Consistency is not { } level)
-            return node;
         try
         {
-            var reply = await node.SendAsync(["CONSISTENCY"u8.ToArray(), Encoding.ASCII.GetBytes(level.ToString())]);
-            return reply.IsError ? throw new RefusedException(reply) : node;
+            if (options.Consistency is { } level)
+                await node.ChooseAsync("CONSISTENCY", level.ToString());
+            if (options.Database is > 0 and var database)
+                await node.ChooseAsync("SELECT", database.ToString(CultureInfo.InvariantCulture));
+            return node;
         }
         catch
         {
@@ -130,6 +132,13 @@ internal sealed class NodeConnection : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _connection?.Dispose();
+
+    private async Task ChooseAsync(string command, string choice)
+    {
+        var reply = await SendAsync([Encoding.ASCII.GetBytes(command), Encoding.ASCII.GetBytes(choice)]);
+        if (reply.IsError)
+            throw new RefusedException(reply);
+    }
 
     private async Task LogInAsync(Endpoint endpoint)
     {

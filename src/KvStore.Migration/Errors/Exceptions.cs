@@ -3,7 +3,11 @@ using KvStore.Client;
 namespace KvStore.Migration.Errors;
 
 /// <summary>The command line is invalid. The message is printed for the user.</summary>
-internal sealed class UsageException(string message) : Exception(message);
+internal sealed class UsageException(string message) : Exception(message)
+{
+    /// <summary>What a mistyped word probably stands for; null if nothing is close.</summary>
+    public string? Suggestion { get; init; }
+}
 
 /// <summary>The connection could not be opened, or was lost. The message is printed for the user.</summary>
 internal sealed class NoConnectionException(string message) : Exception(message);

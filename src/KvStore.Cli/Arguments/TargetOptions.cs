@@ -1,0 +1,69 @@
+using System.Globalization;
+using KvStore.Migration.Connections;
+using KvStore.Migration.Errors;
+using KvStore.Migration.Import.Redis;
+
+namespace KvStore.Cli.Arguments;
+
+/// <summary>The server and the database, named as in redis-cli: <c>-h</c>, <c>-p</c>, <c>-n</c> and a URL.</summary>
+internal sealed record TargetOptions
+{
+    public string? Host { get; init; }
+
+    public string? Port { get; init; }
+
+    public string? Url { get; init; }
+
+    public int? Database { get; init; }
+
+    public static bool IsUrl(string word) => word.Contains("://", StringComparison.Ordinal);
+
+    public static int DatabaseOf(string option, string text) =>
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+            ? number
+            : throw new UsageException($"{option} takes the number of a database, such as 3");
+
+    /// <summary>Puts the endpoint, the database and a URL's login into <paramref name="line"/>.</summary>
+    /// <exception cref="UsageException">The server is named twice, or its address is malformed.</exception>
+    public CommandLine ApplyTo(CommandLine line)
+    {
+        var hasAddress = Host is not null || Port is not null;
+        bool[] forms = [hasAddress, Url is not null, line.Endpoint is not null];
+        if (forms.Count(static isGiven => isGiven) > 1)
+            throw new UsageException("name the server once: with -h and -p, with a URL, or with --at");
+        line = line with { Database = Database };
+        if (hasAddress)
+            return line.At(Address());
+        return Url is null ? line : WithUrl(line, SourceUrl.Parse(Url, line.Access.Password));
+    }
+
+    private Endpoint Address()
+    {
+        var standard = ClusterArguments.DefaultEndpoint;
+        if (Port is null)
+            return standard with { Host = Host! };
+        return Port.Length > 0 && Port.All(char.IsAsciiDigit)
+            ? Endpoint.Take([Port], out _) with { Host = Host ?? standard.Host }
+            : throw new UsageException("-p takes a port, such as 6101");
+    }
+
+    // Options supply what the URL leaves out.
+    private static CommandLine WithUrl(CommandLine line, SourceUrl url)
+    {
+        var (named, given) = (url.Endpoint.Access, line.Access);
+        return line with
+        {
+            Endpoint = url.Endpoint,
+            Database = line.Database ?? (url.Database is 0 ? null : url.Database),
+            Access = named with
+            {
+                User = named.User == "default" ? given.User : named.User,
+                Tls = named.Tls || given.Tls,
+                IsInsecure = named.IsInsecure || given.IsInsecure,
+                Authorities = named.Authorities ?? given.Authorities,
+                Certificate = named.Certificate ?? given.Certificate,
+                Key = named.Key ?? given.Key,
+            },
+        };
+    }
+}
