@@ -14,6 +14,7 @@ namespace KvStore.Host;
 internal static class SettingsReport
 {
     private const string Reference = "reference.conf";
+    private const string Default = "default";
 
     /// <summary>Prints a line for each setting, or the line with which a node would refuse to start.</summary>
     public static async Task<int> RunAsync(NodeArguments arguments)
@@ -21,7 +22,8 @@ internal static class SettingsReport
         try
         {
             var environment = Environment.GetEnvironmentVariables();
-            foreach (var line in Lines(arguments, environment))
+            // At a terminal, the many defaults would bury the chosen settings and the warnings.
+            foreach (var line in Lines(arguments, environment, showsDefaults: Console.IsOutputRedirected))
                 await Console.Out.WriteLineAsync(line);
             var config = ConfigurationFactory.ParseString(HostConfiguration.Load(arguments, environment, out var own));
             foreach (var warning in own.Warnings.Concat(NodeConfiguration.Warnings(config)))
@@ -37,7 +39,8 @@ internal static class SettingsReport
     /// <summary>The lines: <c>path = value  # where</c>. Passwords and secrets are not shown.</summary>
     /// <exception cref="HoconException">A setting is wrong.</exception>
     /// <exception cref="NodeSettingsException">The settings do not go together.</exception>
-    public static IReadOnlyList<string> Lines(NodeArguments arguments, IDictionary environment)
+    public static IReadOnlyList<string> Lines(
+        NodeArguments arguments, IDictionary environment, bool showsDefaults = true)
     {
         // All that a start reads, before anything is shown.
         var config = ConfigurationFactory.ParseString(HostConfiguration.Load(arguments, environment));
@@ -45,8 +48,13 @@ internal static class SettingsReport
         _ = (WebSettings.From(config), MetricsExport.Collector(config), LogFormat.IsJson(config));
         var settings = new List<(string Path, string Value, string Origin)>();
         Add(settings, HostConfiguration.Effective(arguments, environment), "");
-        var width = settings.Max(static s => Math.Min(s.Path.Length + s.Value.Length, 60)) + 3;
-        return [.. settings.Select(s => $"{s.Path} = {s.Value}".PadRight(width) + "  # " + s.Origin)];
+        var hidden = showsDefaults ? 0 : settings.RemoveAll(static s => s.Origin == Default);
+        var longest = settings.Select(static s => s.Path.Length + s.Value.Length).DefaultIfEmpty().Max();
+        var width = Math.Min(longest, 60) + 3;
+        var lines = settings.ConvertAll(s => $"{s.Path} = {s.Value}".PadRight(width) + "  # " + s.Origin);
+        if (hidden > 0)
+            lines.Add($"# {hidden} settings have their defaults; to list them too, pipe this into another command");
+        return lines;
     }
 
     private static void Add(
@@ -80,6 +88,6 @@ internal static class SettingsReport
 
     private static string Origin(SourcePosition position) =>
         position.Source == Reference || position.Source.StartsWith("engine.", StringComparison.Ordinal)
-            ? "default"
+            ? Default
             : position.Source == Translation.RedisDefault ? position.Source : position.ToString();
 }

@@ -35,6 +35,20 @@ public sealed class SettingsReportTests : IDisposable
     }
 
     [Fact]
+    public void A_terminal_gets_the_chosen_settings_and_the_number_of_the_others()
+    {
+        var arguments = new NodeArguments(null, null, null, null, [], ["kv.gateway.port=3"]);
+        var all = SettingsReport.Lines(arguments, new Hashtable());
+        var defaults = all.Count(static line => line.EndsWith("# default", StringComparison.Ordinal));
+
+        var lines = SettingsReport.Lines(arguments, new Hashtable(), showsDefaults: false);
+
+        Line(lines, "kv.gateway.port").ShouldStartWith("kv.gateway.port = 3");
+        lines.Count.ShouldBe(all.Count - defaults + 1);
+        lines[^1].ShouldStartWith($"# {defaults} settings have their defaults");
+    }
+
+    [Fact]
     public void What_is_wrong_is_said_instead()
     {
         var error = Should.Throw<HoconException>(() => Lines(file: null, ["kv.gateway.prot=3"]));
