@@ -16,6 +16,7 @@ internal sealed class BloomModule() : TypeModule(BloomMembers.Kind, "MBbloom--")
     public override ModuleView View { get; } = new("Bloom filter", "BF.INFO")
     {
         Add = ["BF.ADD", "Item"], AddCreates = true, Count = "Number of items inserted",
+        LookUp = ["BF.EXISTS", "Probably present (1) or absent (0)"],
     };
 
     public override KeyEvent MemberWritten => new(KeyspaceEventClasses.Modules, "bf.add");

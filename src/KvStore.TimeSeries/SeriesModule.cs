@@ -22,6 +22,8 @@ internal sealed class SeriesModule() : TypeModule(SeriesMembers.Kind, RedisName)
     {
         Add = ["TS.ADD", "Timestamp", "Value"], AddCreates = true, Noun = "sample", Count = "totalSamples",
         Plot = PlotOf,
+        Contents = new("Latest samples", ["Time", "Value"], ["TS.REVRANGE", "-", "+", "COUNT", "10"]),
+        Times = ["firstTimestamp", "lastTimestamp", "Time"],
     };
 
     public override KeyEvent MemberWritten => SeriesEvents.Added;
@@ -70,7 +72,7 @@ internal sealed class SeriesModule() : TypeModule(SeriesMembers.Kind, RedisName)
     {
         var (first, last) = (TimeOf("firstTimestamp"), TimeOf("lastTimestamp"));
         var durationMs = Sample.Later(Math.Max(last - first, 0) / Math.Max(points, 1), 1);
-        return ["TS.RANGE", Text(first), Text(last), "ALIGN", "-", "AGGREGATION", "avg", Text(durationMs)];
+        return ["TS.RANGE", Text(first), Text(last), "ALIGN", "-", "AGGREGATION", "avg,min,max", Text(durationMs)];
 
         long TimeOf(string name) =>
             long.TryParse(info.GetValueOrDefault(name), NumberStyles.None, null, out var time) ? time : 0;

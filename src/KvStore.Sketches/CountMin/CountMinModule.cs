@@ -12,8 +12,10 @@ internal sealed class CountMinModule()
 {
     private const string PerItem = "O(D) an item, for a depth of D.";
 
-    public override ModuleView View { get; } =
-        new("count-min sketch", "CMS.INFO") { Add = ["CMS.INCRBY", "Item", "Increment"], Count = "count" };
+    public override ModuleView View { get; } = new("count-min sketch", "CMS.INFO")
+    {
+        Add = ["CMS.INCRBY", "Item", "Increment"], Count = "count", LookUp = ["CMS.QUERY", "Estimated count"],
+    };
 
     public override IReadOnlyList<CommandSpec> Commands => field ??=
     [

@@ -17,6 +17,7 @@ internal sealed class CuckooModule() : TypeModule(CuckooMembers.Kind, RedisName)
     public override ModuleView View { get; } = new("cuckoo filter", "CF.INFO")
     {
         Add = ["CF.ADD", "Item"], AddCreates = true, Count = "Number of items inserted",
+        LookUp = ["CF.COUNT", "Estimated count"],
     };
 
     public override KeyEvent MemberWritten => new(KeyspaceEventClasses.Modules, "cf.add");

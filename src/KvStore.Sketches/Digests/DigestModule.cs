@@ -14,8 +14,14 @@ internal sealed class DigestModule() : SketchModule<DigestHeader>(StoredDigest.K
     private const string Sorts = "O(C log C) for a compression of C.";
     private const CommandFlags Estimates = Reads | Fast;
 
-    public override ModuleView View { get; } =
-        new("t-digest", "TDIGEST.INFO") { Add = ["TDIGEST.ADD", "Value"], Noun = "value", Count = "Observations" };
+    public override ModuleView View { get; } = new("t-digest", "TDIGEST.INFO")
+    {
+        Add = ["TDIGEST.ADD", "Value"], Noun = "value", Count = "Observations",
+        Contents = new("Distribution", ["Quantile", "Value"], ["TDIGEST.QUANTILE", "0", "0.5", "0.9", "0.99", "1"])
+        {
+            Labels = ["minimum", "median", "90 %", "99 %", "maximum"],
+        },
+    };
 
     public override IReadOnlyList<CommandSpec> Commands => field ??=
     [

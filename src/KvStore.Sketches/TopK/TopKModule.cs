@@ -21,7 +21,11 @@ internal sealed class TopKModule() : SketchModule<TopKHeader>(TopKSketch.Kind, "
     /// <summary>A place of the heap, in its copies on the way to the reply.</summary>
     private const int DumpBytesPerEntry = 128;
 
-    public override ModuleView View { get; } = new("top-k sketch", "TOPK.INFO") { Add = ["TOPK.ADD", "Item"] };
+    public override ModuleView View { get; } = new("top-k sketch", "TOPK.INFO")
+    {
+        Add = ["TOPK.ADD", "Item"],
+        Contents = new("Most frequent items", ["Item", "Count"], ["TOPK.LIST", "WITHCOUNT"]),
+    };
 
     public override IReadOnlyList<CommandSpec> Commands => field ??=
     [

@@ -21,8 +21,28 @@ internal sealed record ModuleView(string Title, string Describe)
     public bool AddCreates { get; init; }
 
     /// <summary>
-    /// For a value that can be plotted: makes the command, without its key, that replies with pairs of a Unix time in
-    /// milliseconds and a number. It gets the reply of <see cref="Describe"/>, and the most points that are wanted.
+    /// For a value that can be plotted: makes the command, without its key, that replies with rows of a Unix time in
+    /// milliseconds, and the average, the minimum and the maximum from then on. It gets the reply of
+    /// <see cref="Describe"/>, and the most rows that are wanted.
     /// </summary>
     public Func<IReadOnlyDictionary<string, string>, int, string[]>? Plot { get; init; }
+
+    /// <summary>What can be listed of a value; null if its items cannot be read back.</summary>
+    public ModuleContents? Contents { get; init; }
+
+    /// <summary>The command that tells about one item, with the label of its reply; empty if there is none.</summary>
+    public IReadOnlyList<string> LookUp { get; init; } = [];
+
+    /// <summary>The properties, and the columns of <see cref="Contents"/>, that are Unix milliseconds.</summary>
+    public IReadOnlyList<string> Times { get; init; } = [];
+}
+
+/// <summary>A table of two columns, which <paramref name="Command"/> fills.</summary>
+/// <param name="Title">The table's heading.</param>
+/// <param name="Columns">The headings of its columns.</param>
+/// <param name="Command">Replies with the cells, row by row.</param>
+internal sealed record ModuleContents(string Title, string[] Columns, string[] Command)
+{
+    /// <summary>The cells of the first column, if the command replies only with the second.</summary>
+    public IReadOnlyList<string>? Labels { get; init; }
 }

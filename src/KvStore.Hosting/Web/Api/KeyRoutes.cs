@@ -75,10 +75,20 @@ internal static class KeyRoutes
         var type = (await store.AskAsync("TYPE", key)).ToString();
         var page = await ValuePage.ReadAsync(store, key, type, request.Text("cursor"), count) ?? throw NotFound();
         var ttl = TtlOf(await store.AskAsync("PTTL", key));
-        var (length, content, cursor) = page;
-        await request.WriteAsync<object>(page.Points is { } points
-            ? new { Key = (KvValue)key, Type = type, TtlMs = ttl, length, Value = content, cursor, points }
-            : new { Key = (KvValue)key, Type = type, TtlMs = ttl, length, Value = content, cursor });
+        var body = new OrderedDictionary<string, object?>(StringComparer.Ordinal)
+        {
+            ["key"] = (KvValue)key,
+            ["type"] = type,
+            ["ttlMs"] = ttl,
+            ["length"] = page.Length,
+            ["value"] = page.Value,
+            ["cursor"] = page.Cursor,
+        };
+        if (page.Points is not null)
+            (body["points"], body["bounds"]) = (page.Points, page.Bounds);
+        if (page.Contents is not null)
+            body["contents"] = page.Contents;
+        await request.WriteAsync(body);
     }
 
     private static async Task PutAsync(ApiRequest request)

@@ -11,7 +11,13 @@ namespace KvStore.Hosting.Web.Api;
 internal sealed record ValuePage(long Length, object? Value, string? Cursor)
 {
     /// <summary>Pairs of a time and a number, for a value that can be plotted; otherwise null.</summary>
-    public Reply? Points { get; init; }
+    public IEnumerable<IEnumerable<Reply>>? Points { get; init; }
+
+    /// <summary>The minimum and the maximum behind each of the <see cref="Points"/>.</summary>
+    public IEnumerable<IEnumerable<Reply>>? Bounds { get; init; }
+
+    /// <summary>A table of what a module's value holds; null if it has none.</summary>
+    public object? Contents { get; init; }
 
     /// <summary>Reads about <paramref name="count"/> members; returns null if the key does not exist.</summary>
     public static async Task<ValuePage?> ReadAsync(

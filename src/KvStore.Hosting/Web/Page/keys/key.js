@@ -3,6 +3,7 @@ import { call } from "../lib/api.js";
 import { name, toArray } from "../lib/bytes.js";
 import { button, empty, fill, form, h, problem, save, submit, table } from "../lib/dom.js";
 import { count, duration, size } from "../lib/format.js";
+import { contents, lookUpForm } from "./contents.js";
 import { valueEditor } from "./editor.js";
 import { addMember, changeExpiry, changeMember, copyMember, deleteKey, removeMember } from "./edits.js";
 import { Pager } from "./pager.js";
@@ -47,7 +48,9 @@ export function keyPanel(place, { onChanged, onClosed }) {
     fill(
       body,
       facts(place, page, type, afterEdit),
-      page.points?.length > 0 && seriesPlot(page.points),
+      page.points?.length > 0 && seriesPlot(page),
+      page.contents && contents(page.contents, type),
+      type.lookUp && lookUpForm(place, type.lookUp),
       (type.rows ? members : valueForm)(place, page, type, afterEdit),
       buttons,
       versions(place),

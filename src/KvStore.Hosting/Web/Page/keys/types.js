@@ -2,6 +2,7 @@
 // return commands without the key. `guard` is a read and the reply that it must give for the row to be unchanged.
 import { call } from "../lib/api.js";
 import { areEqual, fromArray, name, preview } from "../lib/bytes.js";
+import { moment } from "../lib/format.js";
 
 const renamed = (old, row, remove) => (areEqual(old[0], row[0]) ? [] : [[remove, old[0]]]);
 
@@ -99,8 +100,9 @@ export const types = new Map(
 
 /** Adds the types of the node's modules. Their rows are figures that describe a value. */
 export async function loadModuleTypes() {
-  for (const { type, title, noun, add, addCreates, counts } of await call("/types")) {
+  for (const { type, title, noun, add, addCreates, counts, lookUp, times } of await call("/types")) {
     const [command, ...labels] = add;
+    const text = (label, value) => (times.includes(label) ? time(value) : figure(value));
     types.set(type, {
       title,
       noun,
@@ -109,10 +111,18 @@ export async function loadModuleTypes() {
       columns: ["Property", "Value"],
       inputs: labels.map(label => ({ label })),
       rows: value => value,
-      cells: ([property, value]) => [property, figure(value)],
+      cells: ([property, value]) => [property, text(property, value)],
+      text,
+      lookUp: lookUp.length > 0 && lookUp,
       add: command && (row => [[command, ...row]]),
     });
   }
+}
+
+// A timestamp need not be a time: it may be 0 in an empty series, or beyond the calendar.
+function time(unixMs) {
+  const isTime = Number(unixMs) > 0 && !Number.isNaN(new Date(Number(unixMs)).getTime());
+  return isTime ? `${moment(unixMs)} (${unixMs})` : `${unixMs}`;
 }
 
 function figure(value) {
