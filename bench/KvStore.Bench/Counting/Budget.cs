@@ -83,6 +83,10 @@ internal sealed class Budget(Launcher launcher, string host)
         ];
         Process[] nodes = [.. server.Processes];
         await CountBytesAndCallsAsync(nodes, exchanges);
+        // A node watches the slots of a script's first runs in each second. A new copy's runs are all watched, so their
+        // count does not depend on the clock.
+        exchanges[^1] = new(exchanges[^1].Row, client, await JobScript.LoadAsync(server, "copy"), Commands: 1);
+        exchanges[^1].Run();
         using var instructions = new InstructionCounter(nodes[0]);
         Count(Unit.Instructions, instructions, nodes, exchanges, SteppedSamples);
     }

@@ -25,9 +25,9 @@ internal static class JobScript
         """;
 
     /// <summary>Loads it, and returns the command that runs it.</summary>
-    public static async Task<string> LoadAsync(Server server)
+    public static async Task<string> LoadAsync(Server server, string comment = "")
     {
-        var digest = await Resp.CallAsync(server.Port, "SCRIPT", "LOAD", Text);
+        var digest = await Resp.CallAsync(server.Port, "SCRIPT", "LOAD", $"{Text}\n--{comment}");
         var keys = Enumerable.Range(0, Keys).Select(static key => $"queue:key{key}");
         return $"EVALSHA {digest.Value} {Keys} {string.Join(' ', keys)} name";
     }
