@@ -31,7 +31,8 @@ public sealed class CrossingTests : IDisposable
         var client = _groups.Connect("n1");
         client.Lines([.. Enumerable.Repeat("EVAL \"INCR busy:b\" 1 busy:a", 100)]);
 
-        client.Lines("EVAL \"INCR busy:b\" 1 late:a", "EVAL \"INCR rare:b\" 1 rare:a");
+        // A test script's digest is its length.
+        client.Lines("EVAL \"INCR busy:b\" 1 late:a", "EVAL \"INCR rare:other\" 1 rare:a");
         Prefixes().ShouldBe(["busy:", "rare:"]);
         _groups.Run(1_000);
         client.Lines("EVAL \"INCR busy:b\" 1 late:a");
