@@ -24,13 +24,16 @@ internal sealed class ReadmeCluster : ProductProcess
 
     public IReadOnlyList<int> Ports { get; }
 
-    /// <summary>The README's commands and their output, with this cluster's ports.</summary>
+    /// <summary>The README's commands and their output, with this cluster's ports and process id.</summary>
     public string Transcript => Regex.Replace(
         File.ReadAllText(Path.Combine(Repository.Root, "README.md")).Split("```console\n")[1].Split("```")[0],
-        @"\b610\d\b",
-        port => $"{Ports[int.Parse(port.Value) - FirstGateway]}",
+        @"\b610\d\b|(?<=kill -9 )\d+",
+        number => $"{(number.Length == 4 ? Ports[int.Parse(number.Value) - FirstGateway] : FirstPid)}",
         RegexOptions.None,
         Patience);
+
+    public int FirstPid =>
+        int.Parse(Regex.Match(Output, @"^n1 +(\d+) ", RegexOptions.Multiline, Patience).Groups[1].Value);
 
     public IEnumerable<string> Commands =>
         from line in Transcript.Split('\n')

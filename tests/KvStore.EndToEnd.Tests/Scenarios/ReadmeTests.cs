@@ -1,12 +1,12 @@
+using System.Diagnostics;
 using System.Text;
 using KvStore.EndToEnd.Tests.Processes;
-using StackExchange.Redis;
 
 namespace KvStore.EndToEnd.Tests.Scenarios;
 
 /// <summary>
-/// The README's transcript on a machine that may be busy and has only the SDK. A socket replaces <c>nc</c>, and
-/// StackExchange.Redis replaces <c>redis-cli</c>. <see cref="TranscriptTests"/> runs those programs themselves.
+/// The README's transcript on a machine that may be busy and has only the SDK. <see cref="TranscriptTests"/> runs it in
+/// a shell.
 /// </summary>
 public sealed class ReadmeTests
 {
@@ -16,40 +16,33 @@ public sealed class ReadmeTests
         await using var local = new ReadmeCluster();
         await local.WaitUntilReadyAsync();
         var shown = new StringBuilder();
+        var alive = local.Ports.ToList();
 
-        foreach (var command in local.Commands)
+        foreach (var command in local.Commands.ToList())
         {
             shown.Append("$ ").Append(command).Append('\n').Append(await RunAsync(command));
-            await WaitUntilReplicatedAsync(local);
+            if (command.StartsWith("kill ", StringComparison.Ordinal))
+                alive.RemoveAt(0);
+            await WaitUntilReplicatedAsync(local, alive);
         }
 
         shown.ToString().ShouldBe(local.Transcript, local.Output);
         await local.StopAsync();
     }
 
-    private static async Task<string> RunAsync(string command) => WordsOf(command) switch
+    private static async Task<string> RunAsync(string command) => command.Split(' ') switch
     {
-        ["printf", var text, "|", "nc", "localhost", var port] =>
-            await NodeUnderTest.TalkAsync(int.Parse(port), text.Replace(@"\n", "\n", StringComparison.Ordinal)),
-        ["redis-cli", "-p", var port, "GET", var key] => await GetAsync(port, key),
         ["kv", .. var arguments] => await RunKvAsync(arguments),
+        ["kill", "-9", var pid, ..] => Kill(int.Parse(pid)),
         ["alias", _] => "",
         _ => throw new NotSupportedException($"This test cannot run the README's command: {command}"),
     };
 
-    // Every second part is in quotes.
-    private static string[] WordsOf(string command) =>
-    [
-        .. command.Split('\'').SelectMany(
-            static (part, i) => i % 2 == 1 ? [part] : part.Split(' ', StringSplitOptions.RemoveEmptyEntries)),
-    ];
-
-    private static async Task<string> GetAsync(string port, string key)
+    private static string Kill(int pid)
     {
-        await using var redis = await ConnectionMultiplexer.ConnectAsync(
-            Clients.SharedCluster.Patient(ConfigurationOptions.Parse($"127.0.0.1:{port}")));
-        var value = await redis.GetDatabase().StringGetAsync(key);
-        return value.IsNull ? "(nil)\n" : $"\"{value}\"\n";
+        using var node = Process.GetProcessById(pid);
+        node.Kill();
+        return "";
     }
 
     private static async Task<string> RunKvAsync(string[] arguments)
@@ -59,11 +52,11 @@ public sealed class ReadmeTests
         return kv.Output + "\n";
     }
 
-    private static Task WaitUntilReplicatedAsync(ReadmeCluster local) => Eventually.AreTrueAsync(
+    private static Task WaitUntilReplicatedAsync(ReadmeCluster local, List<int> ports) => Eventually.AreTrueAsync(
         async () =>
         {
             var digests =
-                await Task.WhenAll(local.Ports.Select(static port => NodeUnderTest.TalkAsync(port, "DEBUG DIGEST\n")));
+                await Task.WhenAll(ports.Select(static port => NodeUnderTest.TalkAsync(port, "DEBUG DIGEST\n")));
             return Array.TrueForAll(digests, digest => digest == digests[0]);
         },
         () => $"the nodes did not become identical:\n{local.Output}");

@@ -19,7 +19,7 @@ public sealed class TranscriptTests
     private static int Starts =>
         int.Parse(Environment.GetEnvironmentVariable("KV_COLD_STARTS") ?? "1", CultureInfo.InvariantCulture);
 
-    [ProgramsFact("script", "nc", "redis-cli")]
+    [ProgramsFact("script")]
     public async Task The_transcript_of_the_README_is_true_from_the_first_moment_on()
     {
         for (var start = 0; start < Starts; start++)
@@ -31,7 +31,7 @@ public sealed class TranscriptTests
         }
     }
 
-    // On a terminal of its own, where redis-cli prints what it prints to people.
+    // On a terminal of its own, where kv prints what it prints to people.
     private static async Task<string> RunAsync(List<string> commands)
     {
         var file = Path.Combine(DataFolders.Next(), "transcript");
