@@ -17,6 +17,7 @@ public sealed class RedisCliHabitsTests
     [Theory]
     [InlineData("-p 6101 GET a", "localhost:6101", null, "GET a")]
     [InlineData("-h db1 -p 6101 -n 3 GET a", "db1:6101", 3, "GET a")]
+    [InlineData("-h leader -p 6101 PING", "leader:6101", null, "PING")]
     [InlineData("-p 6101 -h ::1", "[::1]:6101", null, "")]
     [InlineData("-h 10.0.0.5 FOO -n 1", "10.0.0.5:6100", null, "FOO -n 1")]
     [InlineData("--db 2 6101 GET a", "localhost:6101", 2, "GET a")]

@@ -41,7 +41,7 @@ internal sealed record CommandLine : ConnectOptions
         var line = new CommandLine();
         var at = 0;
         for (; at < words.Length && words[at].StartsWith('-'); at++)
-            line = NamesHost(words[at..]) ? line.WithHost(words[++at]) : line.Option(words, ref at);
+            line = line.HostOrOption(words, ref at, isAfterVerb: false);
         if (line.Help || line.Version)
             return line;
         if (at < words.Length && ClusterArguments.Begin(words[at..]))
@@ -54,12 +54,21 @@ internal sealed record CommandLine : ConnectOptions
     /// <summary>The same command line for another node.</summary>
     public CommandLine At(Endpoint endpoint) => this with { Endpoint = endpoint };
 
-    // "-h" also asks for help, as in "kv -h backup".
-    private static bool NamesHost(ReadOnlySpan<string> words) =>
-        words is ["-h", [not '-', ..] host, ..]
-        && !KnownWords.Contain(host)
-        && !host.All(char.IsAsciiDigit)
-        && Uri.CheckHostName(host) != UriHostNameType.Unknown;
+    // "-h" also asks for help, as in "kv -h backup" and "kv import -h dump.rdb". Beside "-p" it always names a host.
+    private bool NamesHost(ReadOnlySpan<string> words, int at, bool isAfterVerb)
+    {
+        if (words[at..] is not ["-h", [not '-', ..] host, ..])
+            return false;
+        if (Target.Port is not null || words[at..].Contains("-p"))
+            return true;
+        return !isAfterVerb
+            && !KnownWords.Contain(host)
+            && !host.All(char.IsAsciiDigit)
+            && Uri.CheckHostName(host) != UriHostNameType.Unknown;
+    }
+
+    private CommandLine HostOrOption(ReadOnlySpan<string> words, ref int at, bool isAfterVerb) =>
+        NamesHost(words, at, isAfterVerb) ? WithHost(words[++at]) : Option(words, ref at);
 
     private CommandLine WithHost(string host) => this with { Target = Target with { Host = host.Trim('[', ']') } };
 
@@ -116,12 +125,6 @@ internal sealed record CommandLine : ConnectOptions
         return this;
     }
 
-    // After a verb, "-h WORD" may be a call for help before a file's name, unless there is a port too.
-    private CommandLine OptionOfVerb(ReadOnlySpan<string> words, ref int at) =>
-        NamesHost(words[at..]) && (Target.Port is not null || words.Contains("-p"))
-            ? WithHost(words[++at])
-            : Option(words, ref at);
-
     private CommandLine ParseCluster(ReadOnlySpan<string> words)
     {
         var line = this;
@@ -134,7 +137,7 @@ internal sealed record CommandLine : ConnectOptions
             else if (words[at] == "--yes" && words.Contains("remove"))
                 isConfirmed = true;
             else if (words[at].StartsWith('-'))
-                line = line.OptionOfVerb(words, ref at);
+                line = line.HostOrOption(words, ref at, isAfterVerb: true);
             else
                 plain.Add(words[at]);
         }
@@ -157,7 +160,7 @@ internal sealed record CommandLine : ConnectOptions
             else if (DataArguments.TakeOption(verb, words, ref at) is { } option)
                 options.Add(option);
             else if (words[at].StartsWith('-') && (words[at], verb) is not ("-", "import" or "export"))
-                line = line.OptionOfVerb(words, ref at);
+                line = line.HostOrOption(words, ref at, isAfterVerb: true);
             else
                 plain.Add(words[at]);
         }
