@@ -33,7 +33,7 @@ internal sealed class ReadmeCluster : ProductProcess
         Patience);
 
     public int FirstPid =>
-        int.Parse(Regex.Match(Output, @"^n1 +(\d+) ", RegexOptions.Multiline, Patience).Groups[1].Value);
+        int.Parse(Regex.Match(Output, @"(?<=^n1 +)\d+", RegexOptions.Multiline, Patience).Value);
 
     public IEnumerable<string> Commands =>
         from line in Transcript.Split('\n')
