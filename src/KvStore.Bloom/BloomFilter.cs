@@ -2,6 +2,14 @@ using KvStore.Commands.Views;
 
 namespace KvStore.Bloom;
 
+// The members of a filter are a header and the blocks that have a bit set (BloomMembers). All bits of an item lie in
+// one block of a layer, so an addition writes only that block and the header, in one log item. Blocks fill unevenly,
+// which raises the error rate, and BloomSizing computes the true one. The header stores the resulting sizes, so no
+// position depends on floating-point arithmetic. The tests' fixture format8.kvb pins the hash function.
+//
+// A filter from Redis is a second kind (RedisBloomModule). Its header is Redis's first chunk, and its blocks are pieces
+// of Redis's bit arrays. The commands serve whichever kind the key has.
+
 /// <summary>
 /// A scalable Bloom filter (Almeida and others, 2007) in our own layout. Items go into the last layer, and are looked
 /// up in all.

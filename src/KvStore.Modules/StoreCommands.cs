@@ -9,7 +9,7 @@ using KvStore.TimeSeries;
 
 namespace KvStore.Commands;
 
-/// <summary>The built-in commands, and those of each module. Nothing else lists the modules.</summary>
+/// <summary>The built-in commands, and those of each module. Nothing else refers to a module's project.</summary>
 public static class StoreCommands
 {
     /// <summary>The newest version of Redis whose data commands are all in the table.</summary>

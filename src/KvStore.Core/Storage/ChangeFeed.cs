@@ -3,6 +3,22 @@ using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Storage;
 
+// The feed reports each ChangeKind from every source: a client, a peer, repair, eviction, a slot move or recovery.
+//
+// * Subscribe reports only committed changes. Slot moves and exact backups use it. A transaction is reported at its
+//   commit, and may leave out values that it has overwritten.
+// * SubscribeEarly reports each visible change as it is made, with its WriteStage, and never reports that it was
+//   undone. Keyspace events and tracking use it because they must know which command wrote. WATCH, blocked clients and
+//   the cache of consumer groups use it because they must act before the round's next command.
+// * A key's own entry removes its older members and its expiry entry without further reports. The collection of
+//   tombstones and spent deadlines is not reported, nor is an entry that loses its merge.
+// * The feed includes keys that are moving in or out of the group. Groups.Owns tells them apart.
+//
+// Search indexes and the cache of time series' labels also subscribe early.
+//
+// A listener runs on the store's turn, in the middle of the change. It should note the key, and read it later. Without
+// a listener, a write only tests a flag, so listeners subscribe only while they have work.
+
 /// <summary>Follows a <see cref="ChangeFeed"/>.</summary>
 public interface IChangeListener
 {
@@ -10,7 +26,7 @@ public interface IChangeListener
     void OnChange(in Change change);
 }
 
-/// <summary>Reports the changes of a keyspace from every source; see docs/internals/writes.md.</summary>
+/// <summary>Reports the changes of a keyspace from every source.</summary>
 public sealed class ChangeFeed
 {
     // Copied on write, because a listener may leave while it is called.

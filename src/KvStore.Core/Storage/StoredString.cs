@@ -2,6 +2,14 @@ using KvStore.Core.Storage.Cold;
 
 namespace KvStore.Core.Storage;
 
+// A large string that is changed in place becomes a collection of Chunks, which clients still see as a string. Commands
+// read both forms through StoredString, and write through StringEdit. A conversion deletes the plain value and writes
+// its chunks, in one log item.
+//
+// If a key has both forms, the plain value is the base, which shows where there is no chunk. Renewals and slot moves
+// keep the base. Backups turn it into chunks, and so do renewals that must write a value again. BackupWalk copies a
+// chunked string as one StringPart or several, and StringImport restores them.
+
 /// <summary>
 /// A string in either form: the value of its key's own entry, or <see cref="Chunks"/>. It has both if chunks were
 /// written concurrently with an older SET, or have arrived before the deletion of the plain form. The chunks then lie

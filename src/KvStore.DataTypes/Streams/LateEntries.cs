@@ -5,6 +5,14 @@ using KvStore.DataTypes.Streams.Storage;
 
 namespace KvStore.DataTypes.Streams;
 
+// A group's last delivered id does not say which entries it was given, because another leader's entries can arrive
+// below that id. So a read also stores a mark for each writer, as in a version vector (DeliveryMarks).
+//
+// An entry without a mark is late if it lies between the group's floor and its last delivered id. The floor is the id
+// of the last XGROUP CREATE or SETID, and a position that is stored without one is its own floor. Whether an entry is
+// late depends on the members alone, so it survives restarts, repairs and slot moves. CheckedStreams caches how far a
+// group has no late entries. So a stream is searched only after a restart, and from an entry that arrives out of order.
+
 /// <summary>
 /// The entries that arrived at or below a group's last delivered id without having been delivered: another leader had
 /// accepted them. The group gets them before any new entry.

@@ -7,6 +7,20 @@ using KvStore.Protocol.Peer;
 
 namespace KvStore.Node.Shards;
 
+// A message above 4 MiB is cut into parts of 64 KiB, and the receiver joins them before its replica sees anything. This
+// serves mutations, entries of consensus, sync sessions, slot moves and published messages on both transports. The
+// links that forward commands cut their own frames.
+//
+// * At most 4 MiB are in flight to a node (PacedQueue). Probes follow the parts, and each echo moves the window. A
+//   receiver whose log is behind withholds its echo.
+// * Later messages to that node wait in the same queue, so that a marker still follows the data that was sent before
+//   it. Publications bypass Akka's mediator meanwhile.
+// * No part is repeated. A lost part loses the message, which is then repaired like any other. The Backlog keeps
+//   oversized mutations for that, so a peer still gets a large transaction whole if its origin dies.
+//
+// Akka.Remote copies a message several times for each peer. So mutations above 32 KiB travel in direct frames
+// (PeerDirectory), and each node publishes them to its own subscribers.
+
 /// <summary>
 /// Carries any large message between stores in parts, and keeps later messages behind it. Used on the store's turn,
 /// except for signs of life, which any thread may send and which never wait.

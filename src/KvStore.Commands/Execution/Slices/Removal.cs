@@ -8,6 +8,11 @@ using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution.Slices;
 
+// A very large trim leaves its members to a removal, which writes one slice after each round. Its ranges are bounded by
+// members and not by ranks, and it skips the members that were written after it began. So a writer that cannot be made
+// to wait loses nothing. Admission suspends the other commands on the key. A large FLUSHDB is a removal that locks no
+// key.
+
 /// <summary>
 /// The deletions that a command has yet to write. They are written in slices, between other turns of the store, whether
 /// or not the client is still there. The command is answered after the last slice.

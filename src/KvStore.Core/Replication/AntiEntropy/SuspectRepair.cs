@@ -4,6 +4,22 @@ using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.AntiEntropy;
 
+// A background scrub recomputes all digests within minutes. A digest does not show which record has changed, so a slot
+// that does not match becomes suspect as a whole, and a sync session begins. If the donor's slot is sound, the
+// receiver:
+//
+// * takes the donor's bytes where the versions are equal;
+// * removes or reverts an entry that the donor lacks although its vector covered it, whose version is newer than any
+//   seen here, or whose key is corrupt;
+// * keeps the entries that were written after the slot became suspect.
+//
+// A serving replica with a sound slot skips a donor's suspect slot, and does not advance its vector by that session. A
+// slot that is suspect on both sides stays so until its keys are rewritten, or the node restarts from its log.
+//
+// The protection has limits. Corruption that the scrub has not reached can be read, copied and saved in a snapshot. A
+// snapshot omits only the corrupt keys of suspect slots, and a restart forgets which slots were suspect. Equal versions
+// with different bytes then resolve to the greater content hash, and are counted as diverged.
+
 /// <summary>
 /// Memory that has changed by itself. The scrub finds the slot, and not what was there: a peer has that. The entries of
 /// a suspect slot are given to no replica that serves; the peer's bytes take their place where the versions are equal,

@@ -3,6 +3,30 @@ using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.AntiEntropy;
 
+// Anti-entropy makes replicas converge, whatever the mutation streams have lost (MutationStream). In a sync session, a
+// receiver compares a Merkle tree of three levels with a donor's: the root, 64 partitions and 16,384 slots. For the
+// slots that differ, it pulls the following in chunks (SyncReceiver.Ranges.cs):
+//
+// 1. The entries that its version vector does not cover.
+// 2. The digests again, because under load every slot differs briefly. It repeats this while the difference at least
+//    halves.
+// 3. A list of the entries in the remaining slots, each as a 64-bit hash of the key, the version and 32 bits of the
+//    content hash. A member is listed with its name too. The hash of the key uses the receiver's own seed, so the
+//    receiver can look keys up directly, and clients cannot construct collisions.
+// 4. The listed entries that it lacks, has in an older version, or has with different content.
+//
+// Steps 1 and 2 only save work. The result is correct because every slot either compared equal or was listed and
+// received. The donor captures its version vector before it reads any data, so the receiver ends with everything that
+// this vector covers. If a slot still differs, the receiver has newer data, and invites the donor to a session in the
+// other direction. Digests are most of the traffic of a small difference, at 4 KB for each partition that differs.
+//
+// SyncScheduler starts a session every kv.anti-entropy.interval with one peer in turn, when a member becomes reachable,
+// for a gap that no backlog can fill, and on `kv repair`. A join is a session without the comparison, and an
+// interrupted join resumes by comparing with any donor. A session pauses for kv.anti-entropy.pause between chunks,
+// unless a gap or a vote waits for it.
+//
+// Sessions also repair corrupt memory (SuspectRepair).
+
 /// <summary>
 /// The session in which this replica receives; there is at most one. Comparing keyspaces and receiving what differs is
 /// one mechanism for joining, for gaps that no backlog reaches, and for anti-entropy: a replica that has next to

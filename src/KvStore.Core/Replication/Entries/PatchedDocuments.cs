@@ -4,6 +4,13 @@ using KvStore.Core.Storage.Cold;
 
 namespace KvStore.Core.Replication.Entries;
 
+// A patched document can become cold only once a file has all of it. Between commands, a node logs it whole, up to
+// 4 MiB in a turn. Beyond that, during a replay, and within a peer's transaction, it goes to a scratch file instead.
+// That file has no name and is never synced. If the disk has no room, the document stays in memory.
+//
+// So a replay or a transaction keeps at most another kv.limits.values-in-memory of such documents in memory, and at
+// most an eighth of the node's ceiling.
+
 /// <summary>
 /// Bounds the documents in memory that no file has whole, where the log cannot take them: in a replay, and within one
 /// log item. The excess goes to a scratch file, which ends with the process because the log still has the patches.

@@ -3,6 +3,16 @@ using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Expiry;
 
+// An expiry is final once these three conditions hold:
+//
+// 1. Every registered replica has reported both the entry and a time past its deadline.
+// 2. All mutations that they had written by then have arrived.
+// 3. All origins that are gone are closed.
+//
+// Each replica logs and reports that, and the tombstone is collected once all have. A replica whose clock is behind a
+// time that it may have reported cannot rely on its peers to keep the values. So it renews the affected keys by writing
+// their values again.
+
 /// <summary>
 /// The expiries that every replica has reached. No clock brings those values back, because some replica may have
 /// collected them, and a client may have been told that they are gone.

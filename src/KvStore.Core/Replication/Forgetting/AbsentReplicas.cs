@@ -1,9 +1,29 @@
 namespace KvStore.Core.Replication.Forgetting;
 
+// Tombstones are collected only once every registered replica has them, so an absent replica lets them fill the memory.
+// The voters then forget it, and collection resumes without it:
+//
+// 1. A replica is absent while it is silent, or does not sync the mutations for which tombstones wait (Absences). That
+//    time counts only while the voter runs and hears a majority.
+// 2. A voter whose budget for an absent replica is spent sends the leader a ForgetVote twice a second.
+// 3. With fresh votes of a majority, the leader commits the changed registry as an entry of consensus. The replica's
+//    entry in it gets the leader's cutoff for its origin, which its return needs (Merge).
+//
+// If a voter dies meanwhile, the next majority completes or discards the decision, like any entry. So two sides never
+// forget each other.
+//
+// The rules are stricter while tombstones fill the memory:
+//
+// * A replica also counts as absent while it loads, or lacks the current registry, which another node's crash loop may
+//   keep changing.
+// * Origins are closed and tombstones collected with every tick, because a forgotten replica may register again after
+//   half a second.
+// * If it registers before the memory is freed, it is forgotten again after 4 s.
+
 /// <summary>
 /// Forgets an absent replica once a majority of the voters agree to stop waiting for it. Each voter judges by its own
 /// budgets, and repeats its vote for as long as it holds. The leader commits the result, so every later majority knows
-/// of it. docs/internals/forgetting.md has the rules.
+/// of it.
 /// </summary>
 /// <remarks>
 /// Invariants: a minority forgets nobody, and a replica never forgets itself.

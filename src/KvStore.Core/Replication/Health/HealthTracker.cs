@@ -2,7 +2,7 @@ namespace KvStore.Core.Replication.Health;
 
 /// <summary>
 /// Keeps a <see cref="PeerHealth"/> for every other node, as etcd's tracker keeps a progress. Only it takes signs of
-/// life, reach reports and disk reports as evidence of health. docs/internals/health.md has the rules.
+/// life, reach reports and disk reports as evidence of health. The head of PeerHealth.cs has the rules.
 /// </summary>
 /// <remarks>
 /// Invariants: health decides who is waited for and who leads, and never what is safe. Slowness is relative to a

@@ -1,5 +1,45 @@
 namespace KvStore.Core.Replication.Health;
 
+// Every replica keeps one record of health for each other node. The election, forgetting, the choice of donors,
+// routing, downing and the doctor all ask that record. It decides who is waited for and who leads, and never what is
+// safe. T stands for kv.consistency.leader-timeout, from which HealthTimes derives all other times. A peer is:
+//
+// * absent, if the two nodes have not heard each other for T, or the peer's process has ended;
+// * lagging, if it is much slower than a majority, or was so or absent recently;
+// * healthy otherwise.
+//
+// Signs of life. Statuses, heartbeats and reports arrive twice a second. When a report is overdue, a node asks for it
+// with every tick, so a few lost messages do not look like silence. A status also names the peers that its sender does
+// not hear, so a one-way cut acts like a full one. During a long command, another thread sends a BusySignal, until the
+// store counts as hung after kv.scripts.time-limit plus 5 s. Signs of life share the data connection, so they also show
+// that it works. The kvstore transport lets them overtake a backlog only while that moves (SendProgress), and notices
+// at once when a process has ended (Lifeline).
+//
+// Outages. A peer has an outage while it does not answer, for a probation afterwards, and while its disk is at fault.
+// Without an outage, a new leader waits for the old one, and no link is abandoned. While reports are being lost, no
+// command falls back to another node either. Both waits end after 20 s. So resets and loss alone cost only time.
+//
+// Delay. Serving nodes exchange a ReachReport twice a second (RoundTrips). A peer's delay is the median of nine round
+// trips through both stores, less the usual time for the distance. Reports overtake data, so a sender also follows
+// every 64 KiB with a marker. The wait for that counts as delay too, less the backlog that flow control allows in each
+// direction. So a saturated link is healthy, unless it is too thin for the smallest window. A peer is slow if its delay
+// is more than four times that of a majority, plus the jitter. So a CPU quota, a thin link and retransmissions all show
+// in one number, and a cluster that is slow everywhere is healthy.
+//
+// Load must not count as slowness, because it would move to the next leader with the role. A node announces that it is
+// busy while it uses a quarter of a core, sends a large message or runs a long command, and is then not called slow.
+// Other groups also wait 1.5 s longer for its replies before they give up a link. A server counts the processor time of
+// its process, and an embedded node that of its store's threads.
+//
+// Disks. Each replica compares its own sync times with its peers' by the same factor of four (Disks). A read of a cold
+// value that has taken T counts like a sync of that length. Shorter reads do not count, because reads queue under load.
+// A read that blocks the store counts like a write.
+//
+// Hysteresis. A leaky bucket damps the verdict. It is filled by T of slowness or pauses, by two lost reports, or by one
+// outage or overdue round trip. The peer lags until the bucket is empty again, which takes the probation of 5 T. Each
+// report carries the sender's verdict on the receiver. A replica that has no good links to a majority of the voters
+// concludes that it lags itself. It then calls no peer slow, and ends their probations after T.
+
 /// <summary>
 /// The health of one other node, of any group. Ask <see cref="State"/> whether to wait for it. The facts beside it
 /// are for callers that need one particular thing from the node.

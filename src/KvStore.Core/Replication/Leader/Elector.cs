@@ -1,9 +1,41 @@
 namespace KvStore.Core.Replication.Leader;
 
-/// <summary>
-/// Leader election without a quorum, so each side of a partition has a leader. Views travel in the statuses.
-/// docs/internals/leader.md has the rules.
-/// </summary>
+// Writes run on one elected replica, as in primary-copy replication. Unlike Raft's, the election needs no majority, so
+// each side of a partition has a leader and the store stays available. One leader serves all keys of a group, because
+// transactions and scripts may name any of them, and every node applies every write anyway. For the higher levels, the
+// same leader also gets a term from a majority (Quorum).
+//
+// Each status says whom its sender follows, and whether the sender is eligible: it serves, accepts writes, is not
+// stopping, and has a time that it trusts and that is close to its peers' (MedianTime). The rules use the states and
+// times of PeerHealth. They leave out absent peers, and those that do not answer while a majority does.
+//
+// 1. Follow a leader for as long as it claims the role. A leader that a majority follows has no rival: a replica that
+//    hears of it but cannot reach it waits, much as with Raft's pre-vote.
+// 2. Claim the role if nobody does and you are the candidate. That is the successor that the last leader named, or else
+//    the oldest of the healthiest eligible replicas. Also claim it if the candidate has not done so within the leader
+//    timeout. A leader claims it again after a pause.
+// 3. Step down for a claimant with more followers. So a returning node does not take the role back.
+// 4. Before the first command, wait until the peers follow, and apply what they had (Takeover).
+// 5. Hand the role over when you become ineligible, or a follower has outranked you for the grace time.
+// 6. Ignore a lagging peer if a healthy majority does not follow it, and one of them reaches as many voters. A leader
+//    that lags itself ignores nobody, because it needs a successor.
+//
+// Reach.Rank compares replicas first by how many voters they reach, of those in a fully connected majority. It then
+// compares how many such nodes of any group they reach, their own health, and the number of their reliable links. The
+// clients' load breaks a tie (Demand), unless an operator has chosen the leader. Requests from other groups do not
+// count as load, because they need a hop to reach any node.
+//
+// Commands are not relayed. So a node that no suitable leader reaches is not served above level one, and is not ready.
+// Nodes that forward commands give up their requests at a former leader that lags. Other groups prefer the leader that
+// a majority follows, and healthy replicas.
+//
+// With two faulty nodes of five, the three healthy ones can pause for longer than usual, for two reasons. A handover
+// travels only from the leader to its successor, so a second election follows if that link drops it. And a link that
+// has just returned looks like one that flaps, so a leader that misses a returning node may keep its rank until that
+// node's probation ends. The role can also move twice in each cycle of a flapping link: to the healthy node that
+// reaches one more voter through it, and back when the link fails.
+
+/// <summary>Elects the leader without a quorum. Each replica's view travels in its statuses.</summary>
 internal sealed class Elector(
     ReplicaContext context, Peers peers, Causality causality, SyncScheduler scheduler, Connectivity links)
 {

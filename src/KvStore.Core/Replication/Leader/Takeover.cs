@@ -1,5 +1,18 @@
 namespace KvStore.Core.Replication.Leader;
 
+// A former leader follows a claimant only after it has stopped, so the role passes in order however many messages are
+// lost. Statuses are sent with every tick meanwhile. Only an outage (PeerHealth) shortens the wait:
+//
+// * An absent peer is not awaited.
+// * A peer that had an outage, or whose leader has one, gets the leader timeout to follow.
+// * A peer whose log is stuck gets only the grace time. So does one with a failing link, once the claimant has caught
+//   up with a majority.
+//
+// After twice the leader timeout, a claimant names an eligible peer that is ahead of it as its successor. After 20 s it
+// starts without what is still missing. Those writes merge when they arrive, as after a partition.
+//
+// A leader that is stopping stays until its successor is active, and its followers have ended their links to it.
+
 /// <summary>
 /// The time between a claim and the first command. The claimant waits until its peers follow it, and applies what they
 /// had then. So it neither runs beside the former leader nor misses a write of it, unless some node has an outage.

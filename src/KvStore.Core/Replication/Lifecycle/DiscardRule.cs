@@ -1,5 +1,21 @@
 namespace KvStore.Core.Replication.Lifecycle;
 
+// One pure function decides whether a replica may give up its data. It compares that data with the peers that would
+// survive it, and the first row that applies is the verdict:
+//
+//   Evidence                                                    Verdict
+//   An operator has chosen the survivors.                       Set aside, and rebuild.
+//   They have everything that the replica has.                  Rebuild.
+//   Enough of them are intact voters, with all its commits.     Rebuild, and merge the rest or set it aside.
+//   They have an older database, and its own was an accident.   Set aside, and rebuild.
+//   Anything else.                                              Keep the data, and ask an operator.
+//
+// The question arises when a replica is forgotten, finds damage, has missed collected tombstones, or meets another
+// generation. After a fork of consensus, each side has commits that the other lacks, so the answer is always to ask.
+//
+// Until the operator answers, the two sides exchange no data and no votes, and Disputes describes both. Nothing of a
+// dispute is stored, because a restart finds it again.
+
 /// <summary>Whether a replica may give up its data, and why.</summary>
 public enum DiscardVerdict
 {
@@ -38,7 +54,7 @@ public readonly record struct DiscardEvidence
     public bool IsChosen { get; init; }
 }
 
-/// <summary>The only rule by which a replica gives up data; docs/internals/lifecycle.md explains it.</summary>
+/// <summary>The only rule by which a replica gives up data.</summary>
 public static class DiscardRule
 {
     /// <summary>Decides from the evidence alone. Time is no evidence.</summary>

@@ -1,5 +1,17 @@
 namespace KvStore.Core.Replication.Lifecycle;
 
+// When two generations meet, they exchange the facts that become the evidence for DiscardRule:
+//
+// * A generation that was never written has nothing to lose. This is how a new node that started alone joins a cluster.
+//   The users of the founder's ACL file do not count as a write: they are logged at clock 0, before the keyspace is
+//   complete.
+// * The younger generation is an accident if its nodes are no majority of its voters, or if it has one node and no
+//   commit while the older has several nodes.
+//
+// So an older generation that was written is never discarded without an operator. Age comes from the founders' wall
+// clocks, and a generation without a founding time is the older. At worst, a wrong clock makes a side without commits
+// set its data aside, or involves an operator needlessly.
+
 /// <summary>The fate of a generation that meets another.</summary>
 internal enum GenerationVerdict
 {

@@ -1,5 +1,22 @@
 namespace KvStore.Core.Replication.Lifecycle;
 
+// A replica answers LOADING until it serves. It goes through these states:
+//
+// 1. Recovering. It reads its snapshot and its log. With complete contents, it goes on at step 4.
+// 2. Joining. It registers, and waits for a donor.
+// 3. Loading. It loads everything from a donor, and applies live mutations meanwhile.
+// 4. Catching up. It backfills or compares until it has what a peer had when it was asked.
+// 5. Serving. After a cold start of all nodes, the complete replica with the most entries serves first (Bootstrap).
+//
+// A rebuild discards the contents, and goes back to step 2 under a new identity (Rebuild). It can begin in any state,
+// and only DiscardRule allows it. The replica may have the only copy of a write, so before it loads, it sets its
+// contents aside in a synced backup. After a crash in between, recovery finds contents that are neither complete nor
+// part of a transfer, and writes the backup unless it exists. A replica that the voters forgot keeps less (Merge),
+// because a majority is known to have the rest.
+//
+// If no reachable replica serves or has contents, an empty one founds a generation, which is named after its
+// incarnation. DivergentHistory decides what happens when two generations meet.
+
 /// <summary>
 /// Takes a replica through each <see cref="LifecycleState"/>. A node that was forgotten rejoins like this:
 /// <list type="number">

@@ -1,8 +1,44 @@
 namespace KvStore.Core.Replication.MutationStreams;
 
+// kv.consistency.wait-for-copy adds no level and no route. A write takes these steps:
+//
+// 1. The node applies and publishes it as usual, and ReplyGate holds the reply.
+// 2. One CopyRequest covers all writes of a round. It goes to the peer that was quickest, and to all others after 10 ms
+//    and with each tick.
+// 3. A peer confirms after it has written its log, without a sync, and the reply leaves.
+//
+// A reply waits for all mutations that its node has numbered so far. So a read waits too, if it could show such a
+// write. A request that a peer has forwarded does not wait, because that peer has the writes before its client gets the
+// reply. Requests from other groups do wait. Commands that show no data, such as PING and INFO, never wait, and neither
+// do messages and keyspace events.
+//
+// If no peer confirms within the leader timeout, which a long command extends, the node replies alone. It keeps asking,
+// and waits again once a peer keeps up. With min-replicas-to-write, the waiting writes get TIMEOUT instead, and new
+// ones are refused.
+//
+// After a failure, the next leader applies what any live follower has before its first command (Takeover). It gives up
+// on a follower only if that has an outage too, or after 20 s. The writes that only this follower has then merge later.
+//
+// The failed node may have logged writes that no peer received. No client was told of them, and merging them could undo
+// acknowledged writes: a late pop would remove a job that nobody received. So its peers drop any that arrive late,
+// until it answers again, and the node discards them when it returns (UncopiedWrites). Their earlier values are gone,
+// so it loads a peer's keyspace under a new identity.
+//
+// A CopyWaitItem in the log makes that safe. It names the first write that waited, and the witnesses, which are the
+// peers that could confirm it. Another item ends that promise before a reply leaves alone. The writes are discarded
+// only if all of the following hold:
+//
+// * The promise covers all of them.
+// * Every witness is heard within twice the leader timeout, lacks them, and has not restarted, so it cannot have lost a
+//   copy.
+// * The witnesses have everything else that the node has, and at least half of the votes. A node that the voters forgot
+//   needs neither, because it keeps its other writes (Merge).
+//
+// Otherwise they merge, as they do without the setting. So the promise holds for one failure at a time.
+
 /// <summary>
 /// Semi-synchronous replication, as in MySQL: the owner holds each reply until a peer has logged this replica's
-/// mutations so far. Those of other origins are on two nodes already. docs/internals/one-copy.md has the rules.
+/// mutations so far. Those of other origins are on two nodes already.
 /// </summary>
 /// <remarks>
 /// Invariant: the last <see cref="CopyWaitItem"/> of the log is true. So the item that ends a wait is in the outbox

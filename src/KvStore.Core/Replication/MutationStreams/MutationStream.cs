@@ -2,6 +2,33 @@ using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.MutationStreams;
 
+// Mutation streams are the fast path of replication. Any replica may publish writes, and the last writer wins. The
+// streams are asynchronous and may lose messages, and anti-entropy guarantees convergence (SyncReceiver).
+//
+// 1. An origin, which is one incarnation of a node, stamps a write with a version, stores it and logs it.
+// 2. It gives the mutation its next number, and publishes it at most once.
+// 3. Each replica applies it, and keeps a version vector: for each origin, the number up to which it has every
+//    mutation. It acknowledges that number.
+// 4. A skipped number, or the status that replicas send every 500 ms, reveals a gap.
+// 5. The replica requests a backfill from the origin's bounded Backlog, or from a peer that is more likely to answer
+//    (Backfills). If no backlog reaches back far enough, it starts a sync session.
+//
+// No timeout can tell lost data from slow data. So a node first sends a marker after the data, and waits up to 20 s for
+// its echo (Markers). It does this before it asks for mutations that may be in flight, and before it repeats a
+// backfill, a session's request, a chunk of a slot move or more than 16 KiB of a link.
+//
+// A node may refuse its own clients' writes with MISCONF. It does not reject a mutation that another node has accepted,
+// because the gap would be permanent. Instead, WriteWindow bounds how far healthy peers fall behind.
+//
+// A node that has never had a peer keeps no backlog. If it has no log either, the server numbers its mutations without
+// encoding them (PublishesAlone).
+//
+// A mutation names the version that it replaced, so both authors can tell concurrent writes from an overwrite
+// (ConflictDetector). The losing write goes into a journal in memory, which CONFLICTS reads. A conflict that only a
+// sync session finds is marked as possible, because its history is unknown.
+//
+// The replica sends messages of any size, and the node cuts the large ones into parts (LargeMessages).
+
 /// <summary>
 /// The numbered mutations. Those of this replica are queued, published, and kept for who missed them; those of others
 /// are applied in any order, acknowledged without gaps, and never published again.

@@ -1,5 +1,30 @@
 namespace KvStore.Core.Replication.Removing;
 
+// `kv cluster remove` and the console only start a removal and poll it. The node that is removed runs the state
+// machine, because it alone knows when its writes have ended. It sends a RemovalReport twice a second, on which its
+// peers act. No step ends by a timeout. Each ends when a condition holds:
+//
+// 1. Leader: the node follows another leader, which is active.
+// 2. Vote: the leader has taken its vote, every voter has installed that epoch, and every replica has a slot map
+//    without it as an acceptor. The node does not drop its own vote, because changes of the voters merge: two nodes
+//    that each did so could leave no voter.
+// 3. Clients: it answers LOADING, and the nodes of other groups have closed their links.
+// 4. Writes: it refuses writes, and every other replica has synced its mutations and has its users and settings.
+// 5. Folder: the file "removed" is synced.
+// 6. Leaving: a peer has synced a registry in which the node is forgotten.
+//
+// The node repeats its checks at each tick (RemovalChecks). If one fails, it waits, except in two cases:
+//
+// * It still has its vote, and has not reached Clients. It gives up, and takes the vote back if it then learns that the
+//   leader had taken it.
+// * Its vote is taken, and exactly half of the other voters serve. It takes the vote back. Before Clients it gives up,
+//   and later it waits for the leader to take the vote again. It installs that change from the last epoch in which it
+//   voted, so it does not need the absent voter.
+//
+// From Folder on, the replica ignores its peers. It would otherwise learn that it is forgotten, rebuild, and vote
+// again. The folder is marked before the replica is forgotten for the same reason. A crash between the two leaves an
+// absent replica with no vote and no writes of its own, which `kv forget` removes.
+
 /// <summary>How far the removal of a node is.</summary>
 /// <param name="Step">Its step.</param>
 /// <param name="Detail">What the step waits for; without a step, why the node must not be removed, or empty.</param>

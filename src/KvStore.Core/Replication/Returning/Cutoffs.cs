@@ -2,6 +2,17 @@ using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Returning;
 
+// A cutoff comes from the majority's version vector, from the registry entry of a forgotten replica, or from looking
+// the majority's number up in the backlog. So a replica accepts the news that it was forgotten only after a status from
+// the majority. A write that the majority received beyond a gap counts as unseen.
+//
+// The replica holds every value, deletion and expiry above a cutoff (UnreplicatedWrites). It also holds the rest of a
+// key that it renewed, and of a chunked string that it changed. That rest is written only if the majority has lost the
+// whole key. It never holds committed entries, or the tombstones of a slot move.
+//
+// An old copy of a folder may have collected tombstones that the majority never had. Its writes are then set aside,
+// because a merge would lack those deletions.
+
 /// <summary>
 /// For each origin of which the majority lacks writes, the clock up to which it has received them all. A write at or
 /// below it that the majority does not store was deleted there.

@@ -1,5 +1,21 @@
 namespace KvStore.Core.Replication.Returning;
 
+// The walk that finds a return's writes takes one turn, and reads no long value. It makes an outline of the writes, in
+// which long values are stubs. If the writes fit in one step of at most 4 MiB, they are loaded and logged at once. A
+// larger return takes these steps:
+//
+// 1. The replica logs only the cutoffs (ReturnItem.InKeyspace), and stops serving. It keeps its keyspace, which no
+//    longer changes.
+// 2. It copies the writes into the log, each step once the last is written (HeldCopy). A restart or a snapshot begins
+//    the copy again. After one such snapshot, a lack of space causes no other until the copy is complete.
+// 3. It logs that the copy is complete, and loads. Beyond the first step, only the outline of each page stays in
+//    memory, also in a replay. Snapshots copy these pages, and give them new positions (ColdBlocks).
+// 4. The merge decides by the outline, and reads the values of one slice at a time. It waits while its log or its peers
+//    are behind.
+//
+// A value that cannot be read is never left out: the return waits for it, and logs why. A node without a data folder
+// takes the same steps, but all its pages stay in memory.
+
 /// <summary>The writes that a replica had and the majority lacked, when it learned that it was forgotten.</summary>
 public sealed class HeldReturn
 {

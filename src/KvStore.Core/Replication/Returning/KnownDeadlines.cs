@@ -4,6 +4,24 @@ using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Returning;
 
+// The majority has no record of why a key is absent. But a key cannot have expired before the deadline that the
+// majority knew. So the fate of an absent key or field depends on the deadline that the first unseen renewal replaced:
+//
+// * If that has passed, or the expired value's tombstone is still there, the key is restored.
+// * If it is still to come, or there was none, the key was deleted and stays absent.
+// * If it is not on record, the key goes into a set-aside backup, and the other writes are merged.
+//
+// A renewal overwrites that deadline, and the cutoff is known only at the return. So each replica notes the deadline
+// and version that an uncommitted renewal replaces (RenewalHistory). The merge uses the note whose renewal is above the
+// cutoff, and whose replaced version is not.
+//
+// A replay derives the notes from the mutations, and a snapshot stores them (RenewalsItem). A renewal that writes the
+// values again notes and logs each copy, so that the copy does not count as a new value. Only its own node knows that,
+// and only if all those notes fit.
+//
+// A restored key may have been deleted before its deadline after all. So every replica adds a possible conflict to its
+// journal for it (ConflictDetector).
+
 /// <summary>The fate of a value that the majority has received and no longer has.</summary>
 internal enum Restoration
 {

@@ -3,6 +3,36 @@ using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Returning;
 
+// A replica that the voters forgot (AbsentReplicas) cannot rejoin by anti-entropy, because the tombstones that it
+// missed are gone. Instead, Returns takes it through three phases:
+//
+// 1. Loading. It finds the writes that only it has (Cutoffs), holds them in its log (HeldReturns), and loads a peer's
+//    keyspace under a new identity.
+// 2. Merging. It writes the winners again, in one write or key by key (MergeRun). KnownDeadlines decides whether a
+//    renewal restores a key that the majority no longer has.
+// 3. Saving. It serves, and writes merged.kvb, or a set-aside backup if versions cannot decide.
+//
+// The original versions decide who wins. A winning deletion keeps its rank as a backdated tombstone. A winning value
+// needs a new version, because peers refuse entries below their watermark. The merge counts up from the watermark and
+// the original versions, and not from the present time, so it loses to writes that are in flight. That is safe for
+// three reasons:
+//
+// * A registered replica that does not serve reports nothing as synced, so no watermark rises. The highest one in the
+//   reports of all replicas bounds them. If a report is missing, the replica's own clock is the bound.
+// * Until it has merged, its own mark has the clock 0, so no peer claims to have what it has yet to stamp.
+// * It also reports no slot map, so no barrier of a slot move passes.
+//
+// The first reason also makes a merge idempotent: after a crash, each key has the merged value, a later one or its
+// tombstone.
+//
+// Two forgotten replicas may share writes. So a merge ends with receipts in the registry, which name the origins that
+// it has merged and its own last mutation (MergeReceipt). Replicas that return together take turns. The second leaves
+// out what a receipt covers, and its other writes win over the first one's copies.
+//
+// A backup followed by `kv restore --newer` would not do. A restore stamps the present time, which beats writes in
+// flight. A backup has no versions for deadlines, so a PERSIST would lose to an older EXPIRE. And a node without
+// durability may have no folder to write to.
+
 /// <summary>
 /// Merges held writes into a freshly loaded keyspace: last writer wins, by their original versions. A winner is written
 /// again as this replica's mutation, because peers refuse entries below their watermark. It gets the lowest clock that

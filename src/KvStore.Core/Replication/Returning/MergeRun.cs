@@ -2,6 +2,17 @@ using KvStore.Core.Storage.Cold;
 
 namespace KvStore.Core.Replication.Returning;
 
+// The held writes do not show which of them were one transaction, so the whole merge is one, and takes one turn on each
+// replica. If it exceeds the largest atomic write or an eighth of the group's memory ceiling, it goes in slices of
+// about 1 MiB that end between keys. So does a merge that is repeated after a crash, because a lack of memory may have
+// caused that crash.
+//
+// A key is split only if it alone exceeds both that bound and 4 MiB. A repeated merge cannot tell its own first pieces
+// from a key that the majority kept. So where it would have restored the whole key, it sets the missing values aside.
+//
+// Keys with deletions come last, so no moment shows a RENAME with neither key. Within a key, the values keep their
+// order and precede the deletions.
+
 /// <summary>Goes through the keys of a <see cref="Merge"/> in slices, each of which is one write.</summary>
 /// <param name="merge">Merges a key.</param>
 /// <param name="keys">The held writes.</param>

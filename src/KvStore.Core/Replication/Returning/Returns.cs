@@ -6,7 +6,7 @@ namespace KvStore.Core.Replication.Returning;
 /// <summary>
 /// Takes a replica that the voters forgot through its return. It holds the writes that the majority lacks, rebuilds,
 /// and merges them before it serves: all of them, or none if versions cannot decide. Until it serves it reports nothing
-/// as synced, so no tombstone is collected and a crash may repeat the merge. docs/internals/returning.md has the rules.
+/// as synced, so no tombstone is collected and a crash may repeat the merge. The head of Merge.cs has the rules.
 /// </summary>
 /// <remarks>
 /// Invariants: writes are held or set aside before their keyspace is emptied. Held writes are merged into a complete

@@ -1,5 +1,20 @@
 namespace KvStore.Core.Replication.Sharding;
 
+// The sender counts its backlog in bytes: changed members, whole keys and chunks in flight. It asks for the fence only
+// while that is below 1 MiB. A key with more than that to send is large, and waits until the first copy of all keys is
+// over. If clients write faster than the move copies, it holds them in three stages:
+//
+// * If small changes exceed 8 MiB, all writers of the moving ranges wait until half are sent.
+// * If one pass has not caught up, the writers of large keys wait until the move ends.
+// * If two passes have not, all writers of the moving ranges wait until the move ends.
+//
+// The sender announces the hold, and each node suspends its own clients' commands, so they get no timeout
+// (HeldWriters). Reads go on. A hold lapses within 6 s if the importer stops answering or the fence cannot begin. It
+// does not see keys that a script has not declared. A large write just before the fence prolongs the fence by its copy.
+//
+// A move writes a slice whenever the WriteWindow has had room, so a lagging peer does not slow it. While a peer is more
+// than 3 to 6 s behind, the import goes on, but no fence begins and passes hold no writers.
+
 /// <summary>
 /// Makes a move end whatever clients write, like auto-converge in the live migration of virtual machines. A pass may
 /// send twice the backlog that it began with. After one that has not caught up, the writers of large keys wait. After

@@ -2,6 +2,14 @@ using KvStore.Core.Slots;
 
 namespace KvStore.Core.Replication.Sharding;
 
+// Twice a second, each node sends a heartbeat to all members, with its state, the epoch of its slot map and its
+// progress in a move. A node that is silent for the leader timeout counts as down. A cluster that has only the default
+// group sends no heartbeats.
+//
+// Heartbeats are the first limit on the size of a cluster. A node's idle traffic grows with the number of nodes, and
+// the total with its square, so a cluster far above a hundred nodes would have to gossip them. `kv-sim scale` prints
+// the traffic of up to 99 simulated nodes, with the simulator's membership in place of Akka.NET's.
+
 /// <summary>
 /// Writes this node's <see cref="NodeHeartbeat"/>, and sends it when it is due or others wait for it.
 /// </summary>

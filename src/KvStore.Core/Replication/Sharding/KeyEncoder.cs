@@ -4,6 +4,15 @@ using KvStore.Core.Storage.Runs;
 
 namespace KvStore.Core.Replication.Sharding;
 
+// A record is a value with its effective deadline, or a deletion. A change to a key's own entry, expiry or type sends
+// the whole key again, and so do changes to most of its members. A value that had lost a conflict of types is not
+// moved. A sender with a slow clock may still show a collection that had expired for the writer of its successor. It
+// then waits for that deadline before it reads the key.
+//
+// A large collection whose members share one deadline, or have none, is sent in runs (MemberRun), and its deadline
+// follows after the barrier of the fence (DeferredDeadlines). Members that expire on the donor meanwhile are sent as
+// changes. If the members' deadlines come to differ, the key is sent again with the deadline of each.
+
 /// <summary>
 /// Turns keys and their changes into <see cref="MovedRecord"/>s. Each record says what clients see at that moment, and
 /// any later change makes another. So the records, in order, end in the current state.

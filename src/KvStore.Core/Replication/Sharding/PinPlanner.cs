@@ -3,6 +3,18 @@ using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.Sharding;
 
+// The map gives each pin an owner for each range, as it does for the unpinned keys. What a group owns, and what a move
+// carries, is a KeyRegion: a set of ranges for each pin. So a pinned key keeps its slot and partition, and moves like
+// any other (Mover). Each partition counts its keys by pin, and walks filter by pin.
+//
+// A new pin starts with the owners that its keys had, so adding it moves nothing. Its target is one group, and ordinary
+// moves gather it there. A pin that is removed gets the targets that its keys would have without it, and leaves the map
+// when it has reached them. The table of pins changes only between moves. Pins that are whole move together in one move
+// of any size, because a transaction may use all of their keys.
+//
+// Where pins divide a range among groups, SCAN and fuzzy backups visit these groups in turn. Both carry a hash of the
+// division, and begin the range again if it has changed.
+
 /// <summary>Turns pins into the targets of groups.</summary>
 public static class PinPlanner
 {

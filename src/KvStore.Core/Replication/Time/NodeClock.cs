@@ -1,5 +1,31 @@
 namespace KvStore.Core.Replication.Time;
 
+// Expiry frees memory and cannot be undone locally, so a replica does not trust its wall clock blindly. A jump of the
+// wall clock by more than 500 ms is called a step. Statuses and heartbeats carry both a node's time and its wall clock,
+// so the nodes of all groups vote on a step. For example, if only n1's wall clock jumps an hour ahead, n1 ignores the
+// step, and no key expires early. If all clocks jump, the replicas follow after kv.clock.step-delay.
+//
+// The summary below lists the rules. These are their details:
+//
+// * A step towards the peers' time counts only peers that serve, and a step forward needs at least two of them. For a
+//   loading replica, half of any peers suffice, unless the step leads beyond its time before it was set back.
+// * A peer that has fallen silent since a step still votes against it, for ten times the delay.
+// * A time that is ahead by more than kv.clock.max-drift is set back at once while the replica loads, and otherwise
+//   after 3 s. A step that was followed after its delay stays while most wall clocks show it.
+//
+// While at least half of the wall clocks show a step that is not followed yet, values expire by the earlier of the two
+// times, and a new time to live counts from the later. With that rule alone, a short time to live would last until a
+// step forward is followed. So one that would end sooner counts from the earlier time, by the clock of the peer that is
+// furthest ahead. The delay counts from the last tick at which no node showed a step. Each replica logs the step
+// (ClockStepItem), so that a restart does not shorten the delay.
+//
+// A replica can still expire values early: if it starts alone with a wrong clock, if it is ahead within the allowed
+// drift, or if its donor was. So each partition knows the latest deadline among its expired values. If that is more
+// than 2 s after the median time of the nodes, a walk marks those tombstones as missing, unless their expiry is final
+// (KeyExpiry.MarkEarly). Sync sessions then fetch the values. Until they have, the replica does not lead, send slots or
+// make backups. It still answers sync sessions. That is harmless, because an expired tombstone never replaces a value,
+// and a receiver that lacks the value applies the same rule.
+
 /// <summary>
 /// The time by which a replica stamps versions and expires values. Expiry cannot be undone, so this is not simply the
 /// wall clock. It runs with the monotonic clock, and follows the wall clock only as far as that can be trusted:

@@ -1,5 +1,21 @@
 namespace KvStore.Core.Replication.Upgrading;
 
+// A message carries the protocol version that added it, so its bytes are the same for every receiver. Statuses and
+// heartbeats report each node's versions, and the active version rises in two phases:
+//
+// 1. Once all nodes offer a version, each logs that its folder requires it. An older build stops at that item, which
+//    also precedes each chunk of a snapshot.
+// 2. Once all have that on disk, a node logs the version as active, and uses it after the sync. The others follow it.
+//
+// Both phases need a recent report from every member, every registered replica and every group with slots. So a
+// registered replica that the old build can still open never finds the cluster ahead of it.
+//
+// The active version belongs to a cluster, which is identified by the lineage of its slot map, or without one by its
+// generation. So a node that started alone drops its version when it joins another cluster, although its folder still
+// requires the new build.
+//
+// ProtocolVersion lists the versions, and what a cluster does until each is active.
+
 /// <summary>
 /// Raises the active protocol in two phases. Once all nodes offer a version, each closes its data folder to older
 /// builds. Once all have done that, the version is active. So a node that could go back to its old build never finds

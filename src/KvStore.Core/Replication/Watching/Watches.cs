@@ -2,6 +2,38 @@ using KvStore.Core.Log;
 
 namespace KvStore.Core.Replication.Watching;
 
+// KVWATCH uses the log only to learn which keys have changed. It reads their state from the keyspace when it replies
+// (GroupWatch). So drafts, rolled-back writes and lost conflicts never show, and runs, chunks and patches need no
+// decoding. Nothing is added to the path of a write.
+//
+// The client keeps all state, as one WatchCursor for each group. Three parts of it are valid on any replica: a version
+// vector of the mutations whose keys have been reported, a session token of the writes that replies may have shown, so
+// that no key goes back, and the version of the last flush. Its log position and scan cursor are valid only in one
+// process, where they save a search.
+//
+// A WatchScan reads 1 MiB of the log on the disk's thread. It reads written records before they are synced, because a
+// position does not outlive the process. Entries from anti-entropy are reported like mutations. Scans wait in a
+// ScanQueue, and a call gives up only if none has ended for 3 s.
+//
+// Another replica resumes a cursor in three steps:
+//
+// 1. It waits until it has the token's writes, and no writes beyond a gap that the cursor may lack.
+// 2. It searches its segments, newest first, for every mutation between the cursor's vector and its own. The search
+//    spans calls, and keeps its progress in the cursor.
+// 3. It follows the log from the earliest of them. If one is not found, the answer is NOHISTORY.
+//
+// The vector does not advance while values are missing (Expirer), because they return without a mutation. A snapshot
+// keeps the clock of each closed origin that had no writes beyond a gap. A replica that lacks this clock, as after
+// joining, answers NOHISTORY to a cursor from before the closing.
+//
+// One case is not detected: a backdated deletion, such as an eviction, beyond a dead origin's gap. If anti-entropy has
+// brought it to the new replica, nothing names that origin.
+//
+// With several groups, WatchGather polls a replica of each. If a group's log names a key that it does not serve, the
+// owner is asked for the state. A donor's deletions name every moved key after the move, so no change or listed key
+// falls between two groups. A new group begins with a list of its keys. A drained group leaves the cursor once its log
+// is read.
+
 /// <summary>The mutations that a replica had applied at one moment.</summary>
 /// <param name="Applied">Those without a gap.</param>
 /// <param name="IsWhole">False if values were missing, which arrive later without a mutation.</param>

@@ -2,6 +2,14 @@ using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.Writes;
 
+// An eviction is a deletion. Under a volatile policy its tombstone is backdated: its version is one clock tick above
+// the newest entry of the key. So any later write wins, even one from the other side of a partition, which may have
+// removed the deadline. Writes without a deadline skip that tick. The tombstone also has the clock at which it was
+// written, and marks and the watermark count it by that clock.
+//
+// A collection with a member that is newer than its expiry entry is not evicted until all peers' writes up to that
+// member's clock have arrived.
+
 /// <content>Deletes keys to stay within the memory limit and the disk's ceiling.</content>
 public sealed partial class ClientWrites
 {

@@ -4,6 +4,40 @@ using KvStore.Core.Undo;
 
 namespace KvStore.Core.Replication.Writes;
 
+// Every write changes the keyspace at once, so that the next command sees it. WriteScope decides whether it stays, and
+// ChangeFeed tells the rest of the node.
+//
+//   Writes of                 Savepoint                          They become
+//   a command on one string   no                                 a mutation
+//   any other command         no, it checks its limits first     part of one log item
+//   EXEC or a script          yes                                part of one log item, or nothing
+//   a round of consensus      yes, around its transactions'      an entry for the voters
+//
+// In this example, three requests run in one round, and the script exceeds a limit:
+//
+//   request        WriteScope             keyspace    early listeners    other listeners
+//                  BeginDraft
+//   SET a 1                               a=1         a=1 (drafted)
+//   EVAL             BeginTransaction
+//     SET a 2                             a=2         a=2 (drafted)
+//     (limit)        RollBack             a=1
+//   MULTI            BeginTransaction
+//     SET b 3                             a=1 b=3     b=3 (drafted)
+//   EXEC             EndTransaction
+//                  EndDraft               empty
+//   (a majority stores the entry)
+//   Proposer.Commit                       a=1 b=3     both (decided)     a=1, b=3
+//
+// Proposer.Commit applies the entry and sends it, and Rounds.OnCommitted then publishes the round's events and
+// messages. At the levels one and leader there is no draft, and EndTransaction is the commit.
+//
+// * Savepoints nest in one UndoLog of before-images. A rollback costs as much as was written since its savepoint.
+// * No savepoint outlives its turn. So a draft is always undone, and its entry is applied later like a peer's. Nobody
+//   reads a write that may never be committed.
+// * Expiry and eviction are never undone. A transaction evicts only before its first write, and a round only before its
+//   draft.
+// * RunningTransaction holds events and messages until the commit.
+
 /// <summary>
 /// Groups writes that take effect together or not at all. A transaction (a command, EXEC or script) ends in one log
 /// item. A draft has the writes of a round of consensus, may contain transactions, and ends in an entry for the voters.

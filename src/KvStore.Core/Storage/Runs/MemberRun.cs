@@ -4,6 +4,23 @@ using KvStore.Core.Memory;
 
 namespace KvStore.Core.Storage.Runs;
 
+// A command that copies, pushes or trims more than 128 members writes them as one mutation, which is called a run. A
+// run means the same as its members' entries one by one. So it merges with any other write, and a removal spares what
+// its writer had not seen.
+//
+// RangeEraser applies a run that deletes a range of ranks, and RunMerger any other. Both write each page once. They
+// fall back to single writes for a small run, a conflict, an expired member, field deadlines or another type.
+//
+// * A savepoint copies the set's pages before its first run, and a rollback puts the copy back. The leader keeps the
+//   set that its draft has made, and attaches it at the commit if the key is unchanged (DraftedSet).
+// * The change feed reports each member. A million at once can overflow the queue of an exact backup, which then fails
+//   as it would under other writes.
+// * A run names the newest version that it replaced, and not one for each member. So the conflict journal misses a
+//   concurrent write that was older than that.
+// * RENAME and LTRIM still take linear time, because each member has a digest term and leaves a tombstone.
+// * A copy is one step. Building it in slices would gain nothing: its version must be stamped last, and a follower
+//   could apply nothing else from the leader meanwhile, so forwarded commands and rounds would wait just as long.
+
 /// <summary>
 /// Entries for distinct members of one collection, which share a version, kind and deadline. It means the same as
 /// those entries one by one. Lengths and offsets are varints.

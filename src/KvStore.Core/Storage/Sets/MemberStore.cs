@@ -5,6 +5,47 @@ using KvStore.Core.Storage.Pages;
 
 namespace KvStore.Core.Storage.Sets;
 
+// Each member of a collection is an entry with its own version, so replication, the log, digests and backups treat all
+// types alike. Each node derives its indexes from those entries.
+//
+//   Type         A member's name                       Its value                        Order
+//   hash         the field                             the value                        arrival
+//   set          the member                            empty                            arrival
+//   sorted set   the member                            the score, sortable as bytes     score, then name
+//   list         a position that is never used twice   the element                      name
+//   stream       a tag and an id (StreamNames)         its fields or state              name
+//   JSON         "$", the only member                  compact text (Patches)           name
+//   chunks       the number of a chunk                 its bytes (StoredString)         name
+//   module       a kind, and more (TypeModule)         as the module defines it         name
+//
+// Hashes and sets keep the order of arrival up to 512 members, as Redis does. Larger ones have no promised order.
+//
+// Members are packed into pages (MemberCodec). A version is stored as its difference from the page's base, in one to
+// five bytes, and a list's position and a stream's id as differences from the version. A stream's field names are
+// stored once in each page. A tombstone stays in its page. A collection has one of two forms:
+//
+// * A small collection is one page in its key's record, and is searched linearly. It must be the only type under its
+//   key. A hash's deadline entries (FieldExpirer) are a second page in that record, with the same limits. If either
+//   page outgrows them, both become large sets.
+// * A large set is a B+tree of pages (PageTree). Lists and streams are ordered by name. Hashes, sets and sorted sets
+//   are ordered by the hash of the name, which is also the cursor of HSCAN, and a sorted set has a second tree by
+//   score. A million elements need three levels.
+//
+// NewCollection and PlainCollection are fast paths, for creating a small collection and for writing to one that has a
+// single type and no deadlines. MemberRun writes many members as one mutation. WalkCursor and PageTable explain why a
+// walk cannot miss a member that moves.
+//
+// Work on a large set is done in slices, so that it does not block the store:
+//
+// * Deletion. A set keeps the sum of its members' digest terms, so it is dropped in O(1). Its pages are freed in the
+//   following ticks.
+// * Expiry. Bounds on the members' clocks and deadlines show in O(1) that none or all have expired. An expired set of
+//   more than 1,024 members is retired: it is absent at once, new members start another set, and the sweep makes the
+//   tombstones.
+// * Tombstones. A page knows its oldest deletion, so a sweep finds tombstones without reading the other pages.
+// * The scrub checks each page against a checksum of its bytes, and derives the set's digest again if one differs.
+// * A very large trim leaves its members to a Removal.
+
 /// <summary>How a member is written, where that is not as usual.</summary>
 /// <param name="UndoLog">Is told if the collection changes its form.</param>
 /// <param name="Sequence">Its place in the order of arrival, from 1; 0 for the usual one.</param>

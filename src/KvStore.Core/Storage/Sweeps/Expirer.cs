@@ -4,6 +4,35 @@ using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Storage.Sweeps;
 
+// Expiry needs no messages. A deadline is an absolute time, which each replica compares with its own time (NodeClock).
+// An expired value becomes a tombstone with the same version and hash, so no digest changes. A value goes through these
+// states:
+//
+// 1. Live. Its deadline is the one that it was written with, unless its key's expiry entry overrides that.
+// 2. Expired. A read converts the value before it answers, and a sweep converts the others. The log records the time up
+//    to which values have expired, so setting the clock back cannot revive one (KeyExpiry).
+// 3. Missing, if a renewal from another replica arrives late. The mark changes the digest, and starts sync sessions
+//    that fetch the value, which is then live again.
+// 4. Final, once no renewal can arrive (FinalExpiry). Only then is the tombstone collected, because sync sessions
+//    refuse absent entries below the watermark.
+//
+// For example, a key expires at 10:00. A client renews it on n1 just before that, but n2 receives the renewal just
+// after. n2 has freed the value by then, so it fetches it from n1. The alternative, to keep values until no renewal can
+// be in flight, would fill the memory whenever a replica is away.
+//
+// The expiry entry (ExpiryRule) follows these rules:
+//
+// * It applies to everything older under its key, and to newer members that were stamped before its deadline. A member
+//   that was stamped later starts a new collection.
+// * For a collection, it has two bounds that leave out the members of an earlier, expired collection.
+// * A replica clears the deadline when it removes a collection's last member, or finds the collection empty when it
+//   adds one.
+// * DEL, HDEL and FLUSHDB also write a tombstone over what has expired, so that a late renewal cannot revive it.
+// * It is collected after the last entry that it applies to.
+//
+// The "expired" event does not wait until the expiry is final, but only for the weaker RenewalHorizon. FieldExpirer has
+// the deadlines of a hash's fields, and ClientWrites.Eviction.cs has eviction.
+
 /// <summary>
 /// The deadlines of a partition. A string or member has the one it was written with, unless its key's
 /// <see cref="ExpiryRule"/> overrides that. An expired value becomes a tombstone, and is marked as missing if a renewal

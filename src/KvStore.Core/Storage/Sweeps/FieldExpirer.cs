@@ -4,6 +4,21 @@ using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Storage.Sweeps;
 
+// A field of a hash may have a deadline entry: a hidden member with the field's name, no value, and a version of its
+// own. The entry governs the field only if it is the newer of the two, so HSET removes a deadline without writing the
+// entry. HPERSIST deletes the entry. A field expires, goes missing and is collected like any value (Expirer).
+//
+// * A small hash packs its entries in its record, with a lower bound of their deadlines. A large one indexes more than
+//   16 entries by time. So a read needs no walk to see that no field is due.
+// * While more than 1,024 fields are due, a command waits and expires that many in each turn (DueFields), and so does a
+//   slot move. The sweep works by pages, and FLUSHDB drops the hash as it is.
+// * An entry is collected after its field. One that governs nothing stays until its own deadline, that of the key's
+//   expiry entry, or a deletion.
+// * Snapshots and sync sessions show the entry before its field. Backups and slot moves assign new versions, so they
+//   carry both in one record (ExpiringField).
+// * A round of consensus commits a tombstone for each expired field that a command names, or leaves out of a count, a
+//   list or a copy. Before a hash command that counts or lists, it does so for 1,024 fields in a round.
+
 /// <summary>
 /// Joins the fields of a partition's hashes with their deadline entries (<see cref="KeyTypes.FieldDeadline"/>). Such an
 /// entry governs its field if it is the newer of the two. It expires after that field, so the unexpired

@@ -6,6 +6,14 @@ using KvStore.Core.Storage;
 
 namespace KvStore.DataTypes.Streams.Storage;
 
+// A consumer's member has the time at which it was seen, followed by its active time if that differs. So both are
+// replicated, logged and backed up like any member. A poll that finds nothing writes the member only if the stored time
+// is too old. WATCH, tracking and the conflict journal ignore these writes.
+//
+// A reader's writes can be newer than a concurrent deletion of the stream. So a stream without state, groups and
+// entries is a remnant, which counts as no key and hides no other type (MemberSet.IsRemnant). Its members stay in
+// memory until the key is set, deleted or flushed.
+
 /// <summary>The value of a consumer's member. Times are Unix milliseconds.</summary>
 /// <param name="SeenAtMs">When it last tried to read or claim.</param>
 /// <param name="ActiveAtMs">When an entry last became pending for it, or <see cref="Never"/>.</param>

@@ -6,7 +6,7 @@ using static KvStore.Commands.Execution.CommandFlags;
 
 namespace KvStore.Serving.Families.Watching;
 
-/// <summary>KVWATCH: the keys under a prefix that have changed after a cursor. See docs/internals/watch.md.</summary>
+/// <summary>KVWATCH: the keys under a prefix that have changed after a cursor. Watches.cs explains how.</summary>
 internal static class KvWatchCommand
 {
     public static CommandSpec Spec { get; } =

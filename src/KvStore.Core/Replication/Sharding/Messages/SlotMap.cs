@@ -5,6 +5,31 @@ using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.Messages;
 
+// The map has an epoch, the owner and target of each range, and the move in progress (Mover). Each epoch is one
+// instance of Paxos (MapProposer). The previous map names the acceptors, which are the voters of the first group. So a
+// change of acceptors, or of the first group when it is drained, is an ordinary change of the map. If a majority of the
+// acceptors has been forgotten, the rest decide unanimously, and only while every group is heard and none has a newer
+// map. Every node stores the newest map in its log, and serves from it while the first group is down.
+//
+// An acceptor that starts with kv.log.accept-damage may have lost promises and accepted maps. It logs that, and then
+// counts only in a unanimous decision, which includes an intact member of every earlier majority. To recover, it
+// proposes the unchanged map for the next epoch. If phase one finds no accepted map, it cannot have voted on a later
+// epoch, so it is a full acceptor again once this one is decided.
+//
+// A damaged replica of any group may also have lost a fence. So it serves only after it has heard from an undamaged
+// peer of its group, or from every other group.
+//
+// A map also has a lineage, which is the generation of the group that made the first map. A node with keys or users
+// adopts no map of another lineage, because that would hide or replace them (MapIntake). Only votes of its own
+// generation count for a first map.
+//
+// Users travel with the map (DefinitionExchange). The first map of a lineage replaces a node's users, unless its own
+// generation made that map, and a new group does not serve before it has them. Nodes of one lineage merge their users
+// when their heartbeats show different hashes.
+//
+// There are only 64 ranges, so at most 64 groups can own data, and some own one range more than others. That is at most
+// 25 % more data with up to 16 groups, 50 % from 22 groups on, and twice as much from 33 on.
+
 /// <summary>
 /// Which group owns which slots, and how far a rebalance has come. The acceptors agree on one map for each epoch, and
 /// every node stores the newest that it has seen. Immutable.
