@@ -14,6 +14,10 @@ public static class KvStoreAkkaExtensions
     /// its own, so its end leaves the actor system running. The system's <c>DependencyResolver</c> provides the
     /// <see cref="KvNode"/> and its <see cref="KvClient"/>; other services need <c>AddKvStoreNode</c> for that.
     /// </summary>
+    /// <remarks>
+    /// The node stops after the user's actors. The host and <c>exit-clr</c> wait for that only until the timeout of
+    /// Akka's phase <c>actor-system-terminate</c>, 10 s by default.
+    /// </remarks>
     /// <param name="builder">The application's.</param>
     /// <param name="configure">
     /// Changes the options of the section <c>KvStore</c>. Without it, a node of <c>AddKvStoreNode</c> is used instead.

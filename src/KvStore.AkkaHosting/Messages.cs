@@ -27,7 +27,10 @@ public sealed record KvDelete(KvValue Key) : IKvStoreMessage;
 /// <summary>The key is gone.</summary>
 public sealed record KvDeleteResult(KvValue Key, bool Existed) : IKvStoreMessage;
 
-/// <summary>Runs any command that does not block. The answer is <see cref="KvCommandResult"/>.</summary>
+/// <summary>
+/// Runs a command. The answer is <see cref="KvCommandResult"/>. A blocking command is refused, since a pop for an
+/// <c>Ask</c> that has timed out would be lost.
+/// </summary>
 public sealed record KvCommand(params KvValue[] Words) : IKvStoreMessage;
 
 /// <summary>A reply that is no error.</summary>
@@ -35,7 +38,7 @@ public sealed record KvCommandResult(KvCommand Command, Reply Reply) : IKvStoreM
 
 /// <summary>
 /// Sends the subscriber a <see cref="KvPublished"/> for each message of the channel, until it stops or unsubscribes.
-/// The answer is <see cref="KvSubscribed"/>.
+/// The answer is <see cref="KvSubscribed"/>. Give a slow subscriber a bounded mailbox, as messages accumulate there.
 /// </summary>
 public sealed record KvSubscribe(KvValue Channel, IActorRef Subscriber) : IKvStoreMessage;
 

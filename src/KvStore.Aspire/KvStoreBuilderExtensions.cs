@@ -18,6 +18,11 @@ public static class KvStoreBuilderExtensions
     /// Adds a cluster that runs in the AppHost's process, on loopback. Its data is deleted when the AppHost stops. A
     /// published application gets the parameter <c>NAME-connection-string</c> instead.
     /// </summary>
+    /// <remarks>
+    /// The resource is healthy while a majority of the nodes runs and all running nodes are ready. The health check of
+    /// Aspire's Redis client fails while any node is stopped; <c>DisableHealthChecks</c> turns it off. For Orleans, add
+    /// <c>WithOrleansProviderType("Redis")</c>. The connection string never has a password.
+    /// </remarks>
     /// <param name="builder">The AppHost.</param>
     /// <param name="name">Names the resource and its connection string. The nodes are <c>NAME-1</c> and so on.</param>
     /// <param name="nodes">Their number, from 1 to 9.</param>
@@ -61,7 +66,7 @@ public static class KvStoreBuilderExtensions
         });
     }
 
-    /// <summary>Keeps the data from one run of the AppHost to the next.</summary>
+    /// <summary>Keeps the data between runs. Move the folder aside before you lower the number of nodes.</summary>
     /// <param name="builder">The cluster.</param>
     /// <param name="path">Absolute, or relative to the AppHost's project. Each node has a subfolder.</param>
     public static IResourceBuilder<KvStoreResource> WithDataFolder(

@@ -12,6 +12,10 @@ namespace KvStore.Hosting;
 /// A complete node in this process. It has actor systems of its own, changes no setting of the process, and handles no
 /// signal. Several may run side by side. Thread-safe.
 /// </summary>
+/// <remarks>
+/// Unlike the server, it refuses <c>SHUTDOWN</c>, and ignores <c>KV__</c> variables, <c>kv.logging.format</c> and
+/// <c>kv.metrics.otlp</c>. Its meter is named <c>KvStore</c>. <c>used_memory</c> omits the application's heap.
+/// </remarks>
 public sealed partial class KvNode : IAsyncDisposable, IDisposable
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
@@ -117,7 +121,10 @@ public sealed partial class KvNode : IAsyncDisposable, IDisposable
     public Task StopAsync() => StopAsync(CancellationToken.None);
 
     /// <inheritdoc cref="StopAsync()"/>
-    /// <param name="outOfTime">Ends the waits for clients and peers. The node still syncs its log and stops.</param>
+    /// <param name="outOfTime">
+    /// Ends the waits for clients and peers. The node still syncs its log, and keeps the writes that no peer has
+    /// received. Closing connections to silent peers takes a few more seconds.
+    /// </param>
     public async Task StopAsync(CancellationToken outOfTime)
     {
         await _stopping.CancelAsync().ConfigureAwait(false);

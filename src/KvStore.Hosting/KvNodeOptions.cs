@@ -40,10 +40,16 @@ public sealed class KvNodeOptions
     /// <summary>The number of nodes that vote. Set it on all of them for any level above leader.</summary>
     public int? Voters { get; set; }
 
-    /// <summary>True keeps a node that starts in isolation from serving until it sees a majority of voters.</summary>
+    /// <summary>
+    /// True keeps a node that starts in isolation from serving until it sees a majority of voters. Set it wherever a
+    /// supervisor starts nodes. The default is true only with discovery.
+    /// </summary>
     public bool? WaitForMajority { get; set; }
 
-    /// <summary>True makes the start, and so the application's, wait until the node is ready.</summary>
+    /// <summary>
+    /// True makes the start, and so the application's, wait until the node is ready. Otherwise the node loads in the
+    /// background, and a command waits up to 10 s before it fails with the node's <see cref="KvNode.Problems"/>.
+    /// </summary>
     public bool WaitUntilReady { get; set; }
 
     /// <summary>The node's level of all commands. Here, <c>One</c> means the same as <c>Default</c>.</summary>
@@ -52,7 +58,10 @@ public sealed class KvNodeOptions
     /// <summary>True makes each reply wait until a second node has logged what it shows.</summary>
     public bool? WaitForCopy { get; set; }
 
-    /// <summary>False to open no port for Redis clients and <c>kv</c>. The node's own client still works.</summary>
+    /// <summary>
+    /// False to open no port for Redis clients and <c>kv</c>, so <c>kv verify</c> and redirected clients cannot reach
+    /// the node. Its own client, console and scheduled backups still work.
+    /// </summary>
     public bool GatewayEnabled { get; set; } = true;
 
     /// <summary>The interface for Redis clients. Any but the default, 127.0.0.1, needs a password.</summary>

@@ -13,6 +13,13 @@ public static class KvNodeServices
     /// Adds a <see cref="KvNode"/> that starts before the application's hosted services and stops after them, its
     /// <see cref="KvClient"/>, and the health check <c>kvstore-node</c>. An earlier command starts the node too.
     /// </summary>
+    /// <remarks>
+    /// The host's <c>StartupTimeout</c> and <c>ShutdownTimeout</c> apply. Relative paths start at the content root,
+    /// unless they exist in the working directory. A failure of the node stops the application with exit code 1. After
+    /// <c>kv cluster leave</c> or <c>remove</c>, the application continues, but is unhealthy and its commands fail;
+    /// await <see cref="KvNode.Completion"/> to stop it too. The node's client replaces that of
+    /// <c>AddKvStoreClient</c>, so use <c>AddKeyedKvStoreClient</c> for other servers.
+    /// </remarks>
     /// <param name="builder">Its configuration's section <c>KvStore</c> has the options.</param>
     /// <param name="configure">Changes the options after they were read.</param>
     public static IHostApplicationBuilder AddKvStoreNode(

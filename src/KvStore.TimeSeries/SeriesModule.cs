@@ -11,7 +11,10 @@ using KvStore.TimeSeries.Storage;
 
 namespace KvStore.TimeSeries;
 
-/// <summary>A time series is a collection of <see cref="SeriesMembers"/>.</summary>
+/// <summary>
+/// A time series is a collection of <see cref="SeriesMembers"/>. No library compresses the samples, because their
+/// chunks must merge after a partition.
+/// </summary>
 internal sealed class SeriesModule() : TypeModule(SeriesMembers.Kind, RedisName)
 {
     public const string RedisName = "TSDB-TYPE";

@@ -9,7 +9,10 @@ using static KvStore.Commands.Execution.CommandFlags;
 
 namespace KvStore.Sketches.Blocks;
 
-/// <summary>A module whose values are <see cref="SketchMembers"/>.</summary>
+/// <summary>
+/// A module whose values are <see cref="SketchMembers"/>. No library is used, because a sketch must be stored in
+/// blocks, and continue one from Redis with the same hashes and centroids.
+/// </summary>
 /// <param name="kind">The first byte of the name of each member.</param>
 /// <param name="typeName">The name of Redis's type.</param>
 /// <param name="group">The prefix of its commands, and their ACL category.</param>

@@ -7,7 +7,10 @@ using KvStore.Protocol.Resp;
 
 namespace KvStore.Sketches.Cuckoo;
 
-/// <summary>A cuckoo filter is a collection of <see cref="CuckooMembers"/>.</summary>
+/// <summary>
+/// A cuckoo filter is a collection of <see cref="CuckooMembers"/>. No library is used, because the hash, the layout and
+/// the order of insertion must be Redis's, so that a filter can move in both directions.
+/// </summary>
 internal sealed class CuckooModule() : TypeModule(CuckooMembers.Kind, RedisName)
 {
     public const string RedisName = "MBbloomCF";

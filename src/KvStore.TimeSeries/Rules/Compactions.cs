@@ -8,7 +8,7 @@ namespace KvStore.TimeSeries.Rules;
 
 /// <summary>
 /// Applies the rules of a series. A rule counts only while its two series name each other, so deleting or copying a
-/// key needs no hook. It rests while the two could be in different groups.
+/// key needs no hook. It is inactive while the two could be in different groups.
 /// </summary>
 internal sealed class Compactions(Series source, ReplicaFacts replica)
 {
@@ -34,14 +34,14 @@ internal sealed class Compactions(Series source, ReplicaFacts replica)
     public List<(Series Destination, Rule Rule)> Stored() =>
         source.StoredRules().ConvertAll(stored => (new Series(source.Keyspace, stored.Destination), stored.Rule));
 
-    /// <summary>The rules that are in force or at rest.</summary>
+    /// <summary>The rules that are active or inactive.</summary>
     public List<(Series Destination, Rule Rule)> Listed() =>
         Stored().FindAll(rule => !Reaches(rule.Destination.Key) || Feeds(rule.Destination));
 
-    /// <summary>The key that is compacted into this series, also if that rule is at rest; null for none.</summary>
+    /// <summary>The key that is compacted into this series, also if that rule is inactive; null for none.</summary>
     public byte[]? Origin() => source.Source is { } key && (!Reaches(key) || RuleIn(key) is not null) ? key : null;
 
-    /// <summary>Whether a rule that is not at rest fills this series.</summary>
+    /// <summary>Whether an active rule fills this series.</summary>
     public bool IsFed() => Origin() is { } key && Reaches(key);
 
     /// <summary>The open bucket of the rule that fills this series, if that is later than its samples.</summary>

@@ -6,6 +6,10 @@ using KvStore.Serving.Views;
 namespace KvStore.Serving.Families.Sentinel;
 
 /// <summary>SENTINEL: every node is a sentinel of its group, and a leader with a majority is the master.</summary>
+/// <remarks>
+/// Without a majority, a node keeps naming the last master. It answers IDONTKNOW if it knows none, or if that master is
+/// in the same minority.
+/// </remarks>
 internal static class SentinelCommands
 {
     public static void MasterAddress(ref CommandContext context)

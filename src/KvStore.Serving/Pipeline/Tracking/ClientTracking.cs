@@ -10,6 +10,11 @@ namespace KvStore.Serving.Pipeline.Tracking;
 /// Server-assisted client-side caching: <c>CLIENT TRACKING</c>. Every node applies every write, so it needs only its
 /// own keyspace to invalidate its own clients. It observes nothing while no client tracks. Used on the store's turn.
 /// </summary>
+/// <remarks>
+/// An invalidation never overtakes the reply that it invalidates on the same connection. A script tracks the keys that
+/// it reads, and all of its declared keys if it reads an undeclared one. If the node that ran a tracked script is lost
+/// or replaced, all keys are invalidated.
+/// </remarks>
 public sealed class ClientTracking : IChangeListener
 {
     /// <summary>The default of <see cref="MaxKeys"/>, as in Redis.</summary>
