@@ -9,6 +9,40 @@ using KvStore.Core.Storage;
 
 namespace KvStore.Backup;
 
+// Exact backups. A backup is a fuzzy checkpoint plus a redo log, as in recovery. The node only copies bytes (Copies).
+// This reader merges them, so the file has each live entry once.
+// 1. Copy. A node of each group walks its entries, tombstones included, in pages (OpenCopy). It queues every change to
+//    the ranges that the walk has reached, once that change can no longer be undone. Each page takes a part of the
+//    queue along. The reader sorts both into temporary files by range.
+// 2. Cut. After the walk, a page that empties the queue ends in a cut: the node's time, flush version and slots. Pages
+//    are read between commands, never within a transaction or draft. There is no cut while an open origin has a gap or
+//    entries beyond its number, as during a sync session, or while a value is missing or a removal runs.
+// 3. Replay. For each range, the reader merges the records by version in a scratch replica, and writes what clients
+//    would see there at the time of the cut (CopyReplay).
+//
+// A large range is first divided into batches of whole keys (KeyBatches). Only a single key makes a batch larger, and
+// the long values of such a hash or string go to a temporary file (ValueSpill). A restore and an undo use the same
+// batches, and read a large key from its batch again while they send it.
+//
+// While the copy runs:
+// * Slots may move. A copy has all keys of its node, and the cut says which count. The reader goes on until the cuts
+//   give each key one owner (ExactCopy).
+// * After FLUSHALL, the cut's flush version hides what was read before, and the walk begins its range again.
+// * Keys may expire. Their expiry entries are not collected until the walk has finished its range.
+// * The copy ends with TRYAGAIN, and the reader starts again, if the queue grows too long, the node rebuilds or finds
+//   corrupt memory, or no page is read for too long.
+//
+// Before a copy begins, its node must get new statuses from a majority of its voters, so that writes which it has
+// missed show as gaps (SourceCheck). If they stay silent, the copy begins anyway, with a warning. Users, settings and
+// pins are read before the keys, and function libraries after them.
+//
+// Where no exact copy can be had, FuzzyCopy reads the live entries instead. A download without temporary files sends
+// its pages as they come, so it breaks off if a range moves or loses its node half way.
+//
+// The RDB files of SAVE and SYNC come from the same copy (ExactSnapshot). After the replay of a batch, RdbSnapshot
+// writes its keys from the scratch replica: streams, documents and modules' values through DUMP, and the others member
+// by member. ArchiveUploader describes the continuous archive.
+
 /// <summary>
 /// One backup of all groups, for <c>kv backup</c>, the console and the schedule. <see cref="ReadAsync"/> copies the
 /// nodes' pages into temporary files, and <see cref="WriteAsync"/> turns those into the backup.

@@ -12,7 +12,45 @@ using KvStore.History.Replay;
 
 namespace KvStore.Backup;
 
-/// <summary>Writes an ordinary backup of a past moment from nodes' histories; see docs/internals/restore.md.</summary>
+// Restoring a moment. Point-in-time recovery replays a snapshot and the log after it, up to a cut. This happens outside
+// the store, from the kept files of any nodes (see HistoryRetention), and the result is an ordinary backup.
+// 1. Survey. SourceSurvey reads each node's oldest snapshot and its log. It keeps no keys, only the version vector, the
+//    slot map and the time markers. Timeline combines the results into restorable spans and times of flushes.
+// 2. Choose. For each group, CutChoice takes the node that had applied the most mutations at the moment.
+// 3. Sort. CutReader reads that node's newest snapshot that had ended by the moment, and its log up to the cut. The
+//    records go into a temporary file, by range.
+// 4. Replay. CopyReplay merges one batch at a time, as for an exact backup (BackupRun). Expiry is judged at the moment.
+//    The backup also gets the libraries, indexes and pins of the cut, but no users or settings.
+//
+// The files are read with recovery's own parts (RecordParser, SegmentChain and ItemReplay), and RestoreAgreementTests
+// compares the two results. The time is linear in the logs of all nodes plus the snapshots read. The memory is that of
+// an exact backup, plus the longest log record.
+//
+// A cut lies between log items, and a transaction is in one item. Entries that were accepted but not committed are
+// ignored. Each node is cut by its own clock. A running node names its group. For other sources, the survey looks up
+// the generation of the data in the slot maps.
+// * A node that was down or loading does not cover the moment. A process that has ended counts as down after its last
+//   marker.
+// * If a node had a gap or was in a sync session, its cut goes back to before that, by at most 2 s.
+// * If the groups disagreed about the owners of keys, those with the newer slot map go back to before it, by at most 2
+//   s. Each group supplies only the keys that it owned.
+// * If a large removal was running, the backup has the keys that were left.
+//
+// After a missing or damaged file, a node's history begins again with its next snapshot. A damaged snapshot is replaced
+// by an older one, or by a node that has all the same writes. If nothing covers the moment, the error names such files
+// and the restorable spans. The moment "latest" is refused only if the end of a log cannot be read.
+//
+// The time of a flush is the earliest at which any node logged it. As a moment, that millisecond means "before this
+// flush": each log is cut at the item with the flush's version, whatever its clock said. Writes in the same item, which
+// were not acknowledged when the flush ran, are left out with it. Equal flushes in different groups within 2 s count as
+// one. Another node's time of that flush, up to 2 s later, means the same, but "latest" never does. A flush drops the
+// indexes in an item of its own, which may come first, so a drop of the last indexes just before it is left out too.
+//
+// FLUSHALL during a slot move, and most uses of FLUSHDB, delete key by key. So the node that runs them logs a
+// FlushMarkerItem with the database and the version of the first deletion. The flush counts only if that mutation
+// follows, because a draft can be discarded. The other nodes' logs are cut before they have applied it.
+
+/// <summary>Writes an ordinary backup of a past moment from nodes' histories.</summary>
 public sealed class MomentBackup : IEntryVisitor, IDisposable
 {
     private readonly List<(CopyCut Cut, Spool Records)> _groups = [];

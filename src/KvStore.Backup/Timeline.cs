@@ -10,7 +10,7 @@ public sealed record RestorableSpan(DateTimeOffset From, DateTimeOffset To);
 /// <summary>A flush of one database, or with null of all.</summary>
 public sealed record ListedFlush(DateTimeOffset At, int? Database);
 
-/// <summary>The moments that the histories of some nodes can restore; see docs/internals/restore.md.</summary>
+/// <summary>The moments that the histories of some nodes can restore; see <see cref="MomentBackup"/>.</summary>
 public sealed class Timeline
 {
     /// <summary>Progress is reported once for this many bytes.</summary>

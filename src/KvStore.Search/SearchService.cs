@@ -12,6 +12,51 @@ using KvStore.Serving.Pipeline;
 
 namespace KvStore.Search;
 
+// Search. An index is derived and local. Only its definition is replicated (see Definitions), and every node builds the
+// index from its own keys, so a new leader already has it. A flush or a restart builds it again, but a restart reuses
+// the saved vector graphs (GraphFolder). This assembly is loaded with the first definition or FT command.
+//
+//   store's thread                                   other threads, at a lower priority
+//
+//   change feed -> Backlog -> DocumentReader ------> DocumentIndex.Apply
+//   scan, expiry --^
+//
+//   FT.SEARCH -> parse -> wait for the backlog ----> DocumentIndex.Select
+//                load the hits' values, in slices <--'
+//                '---------------------------------> merge the groups' hits, aggregate
+//                reply <-----------------------------'
+//
+// Each step on the right is first tried on the store's thread, with a Budget of about a millisecond. So most queries
+// end in the turn in which they began.
+//
+// A write only adds its key to the backlog, once, and heavy writers wait while the backlog is long. Keys are read in
+// batches, outside transactions and drafts, so an index never contains an uncommitted write. IndexView says what a
+// query sees, AggregateQuery describes aggregations and cursors, and DocumentIndex describes the structures.
+//
+// Where a query runs:
+// * At level one it runs on the client's node. At level leader it does so after the usual read barrier.
+// * At both of those levels, a follower that is still building the indexes for its loaded data has the leader run its
+//   part. Elections ignore indexes, but prefer the oldest process.
+// * Above level leader it runs on the leader after a round of consensus, as with Raft's ReadIndex. The round proves
+//   that the leader has every acknowledged write. Unlike a GET, the query does not commit the expiries that it finds.
+// * With several groups, QueryGather sends each group the query and the slots that it must own. A group with other
+//   slots hands it back, and the query begins again, so no document is missed or repeated. Keys that are moving in or
+//   out are indexed, but hidden. Each group scores words with its own statistics.
+//
+// The memory limit covers the keyspace and the indexes. An index lags behind its keys, so its final size is known only
+// within a margin (DerivedMemory). Each eviction widens that margin, so eviction stops until the index has shrunk.
+// While an index grows, the leader also evicts without a write. Running queries and cursors have bounds of their own.
+//
+// The folders:
+//
+//   Model                                schemas, queries, documents and hits
+//   Language, Expressions, Aggregation   RediSearch's syntax and replies
+//   Text, Indexing, Vectors              the index structures
+//   Documents                            reads hashes and JSON
+//   Catalog                              definitions and aliases
+//   Live                                 keeps each index up to date
+//   Queries, Jobs                        run a query as a coroutine on the store's turn
+
 /// <summary>Runs the FT commands of one store, and keeps its indexes up to date. Used on the store's turn.</summary>
 public sealed partial class SearchService : ISearch, IDisposable
 {

@@ -6,9 +6,55 @@ using Xunit.Abstractions;
 
 namespace KvStore.Crossing.Tests;
 
+// The crossing test. The simulator crosses faults with replication, and the differential tests cross commands with
+// Redis. This test crosses all features with each other. It needs redis7.4-server and redis8-server on the path.
+//
+//   dotnet build -c Release tests/KvStore.Crossing.Tests
+//   alias cross='dotnet test -c Release --no-build tests/KvStore.Crossing.Tests'
+//   KV_SEED=100 KV_CROSSING_SEEDS=50 cross --filter Simulated_nodes   # seeds 100 to 149
+//   KV_CROSSING_SEEDS=12, cross --filter Simulated_nodes              # repeats seed 12 (note the comma)
+//   KV_CROSSING_SEEDS=12, KV_SHRINK=1 cross --filter Simulated_nodes  # shrinks it if it fails
+//   KV_CROSSING_SEEDS=7,12 cross --filter Real_nodes                  # these two, as root
+//
+// A failure prints the broken rule, and the plan as a list of operations.
+//
+// A seed draws a plan (PlanGenerator). Most features are off in most plans, so that the others go deep (swarm testing).
+// PlanTests lists the pairs of features that 300 seeds do not bring together. A plan draws:
+// * settings from SettingTable, in which every setting needs values or a reason for its exemption. Many differ between
+//   nodes, and all but one change at a restart.
+// * a shape: one or two groups of one or three nodes, a small or an ample disk, databases, hash tags, a confined user.
+// * data of every type (DataKind), in a few huge keys or many small ones, with patches, deadlines and indexes. It often
+//   exceeds the memory or the disk.
+// * requests: one command on all keys, extreme arguments, and the differential generators, each in a pipeline, a
+//   transaction or a script.
+// * procedures: a snapshot, a restart with other settings, a new disk or a rebalance, and on real nodes also a backup,
+//   an export, the RDB file and an undo.
+// * faults: a kill, a partition until the node is forgotten, a flipped bit, and in the simulator slow and failing
+//   reads.
+//
+// One client works through the plan, and the cluster settles after each operation, so an oracle can predict every reply
+// (Oracles). The rules are:
+// 1. A reply is the oracle's, or a refusal that changed nothing. A node may refuse only a heavy request, or when the
+//    data is near a limit by the manual's figures (Demand). It never refuses a deletion.
+// 2. In the end every node has the oracle's data. Only eviction drops keys, and only near a limit.
+// 3. No node ends by itself, every node starts again, and the cluster heals without an operator.
+// 4. A node stays within its memory and its disk.
+// 5. A procedure that reports success has done what it says.
+//
+// A simulated node has a simulated disk, and 32 MiB for its arena. One turn may allocate twice as much, which finds
+// memory that nobody has counted. A real node has a tmpfs and 320 MiB. Its runtime is told that size, and the process
+// is killed above it, as is kv.
+//
+// Limits:
+// * Clients do not run concurrently. The simulator's modes and the scenarios in tests/chaos cover that.
+// * While a node evicts, replies are not compared. A key that may have been evicted between two writes is then deleted
+//   everywhere.
+// * Partitions are drawn only with one group, and indexes only on real nodes.
+// * It bounds the memory of a turn, and not its time.
+
 /// <summary>
 /// Crosses settings, types, requests, procedures and faults under hard limits of memory and disk, as Pebble's
-/// metamorphic tests do: any mix must give Redis's answers. See docs/internals/testing.md.
+/// metamorphic tests do: any mix must give Redis's answers.
 /// </summary>
 public sealed class CrossingTests(ITestOutputHelper output)
 {

@@ -5,6 +5,19 @@ using KvStore.History;
 
 namespace KvStore.Backup.Archive;
 
+// An archive consists of chains. A chain is one node's unbroken log with its snapshots, read from its folder up to the
+// synced position that KVHISTORY reports. A node begins a new chain when it takes over, restarts, or has deleted a file
+// that the chain needs. So each chain has one writer, and no object ever changes. A restore reads each chain as one
+// node's history.
+//
+// ChainWriter uploads the files in pieces, and merges small ones. Empty objects mark each complete snapshot and the
+// log's end, with their times (ArchiveObject has the layout). A new chain starts at the node's last snapshot before the
+// archive's end. If there is none, the marks show a gap.
+//
+// The uploader first reads each piece with a restore's reader. At damage it ends the chain at the last intact time
+// marker, or only skips the file if that is a later snapshot. It tells the scrubber through ArchiveLink, and from then
+// on treats the file as pruned.
+
 /// <summary>
 /// One node's work on its group's archive. It adds only to chains that it has begun, so two uploaders need no lock.
 /// The node's files are its only backlog. One call runs at a time, and a failed one can be repeated.

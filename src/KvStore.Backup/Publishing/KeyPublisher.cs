@@ -6,6 +6,50 @@ using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Backup.Publishing;
 
+// Publishing a key. Restores and imports write while clients do, and may be interrupted. So they use one operation: a
+// conditional transaction on one key, which may be far larger than EXEC allows.
+// 1. Mark. KVDATA MARK returns the clock of each group's latest write, the limits and the protocol (KvStageCommands).
+// 2. Stage. KVDATA STAGE sends the key's commands to the leader in pieces. They stay in the memory of that connection's
+//    session, and are neither logged nor replicated. A small key skips this step.
+// 3. Publish. KVDATA PUBLISH checks the user's permission for each command, and tests the condition. It then runs the
+//    commands in one transaction, which any error rolls back (KvPublishCommand).
+//
+//   ABSENT        the key does not exist                               imports
+//   UNCHANGED     no entry or collected tombstone is above the mark    --merge, and --until --replace
+//   both          both hold                                            --missing, and a backup without a mode or
+//                                                                      with --replace
+//   UNCOLLECTED   no collected tombstone is above the mark             --newer, whose commands compare versions
+//   none                                                               --overwrite, and kv import --replace
+//
+// One leader stamps all writes, each above everything that it has seen. So a later write is above the mark, whatever
+// the clocks say.
+//
+// A stage is not a hidden key, because a rename copies, and a stored stage would need its own format, repair and
+// collection. It ends with its connection. If the leader changes, the client gets TRYAGAIN and sends it again. A repeat
+// after TIMEOUT is safe too: it has the same effect, or finds its condition false, and the key then counts as skipped.
+//
+// Tombstones are collected within seconds, and a restore does not delay that. Instead, every replica records the
+// tombstones that it collects, in memory (CollectedKeys). So a mark needs no connection or lease, and a new leader can
+// test it too. Each range has a horizon: the clock up to which deletions may be missing from that record. PUBLISH
+// answers an error if its condition holds, but the mark is below the horizon. The horizon rises:
+// * when the oldest keys are dropped from the record, to their newest clock,
+// * when the replica recovers or loads from a donor, to the watermark of those contents and the slot map's clock, and
+// * when the group gets the range, to the slot map's clock, because a move carries no tombstones.
+//
+// The writes must fit in one log item. So the stages of a node share three quarters of that size, or an eighth of its
+// heap limit or the longest write that its peers take, if either is less. A node always takes a stage that the longest
+// value needs. MARK advises less, so that a stage fits into memory with its copies even at the data's ceiling. An
+// application must not block a restore, so a user without KVDATA IMPORT gets half of the room, and its stages are
+// dropped when a user with that command needs more.
+//
+// A larger key is published in parts. Each leaves a deadline in the year 9011 that contains its number, and the next
+// part requires that deadline. So a part that was lost or repeated in a failover is noticed. Such an unfinished key
+// satisfies ABSENT and UNCHANGED. A merge keeps the key's own deadline, so its next part requires UNCHANGED since the
+// last.
+//
+// The members of a large collection travel in runs (MemberRuns). An import sends ordinary commands, such as HSET, for
+// streams, for fields with deadlines, and for a user without KVDATA IMPORT. Those take several times longer.
+
 /// <summary>Runs a pipeline on one connection, and returns its replies, errors included.</summary>
 public delegate Task<IReadOnlyList<Reply>> SendPipeline(IReadOnlyList<byte[][]> commands);
 

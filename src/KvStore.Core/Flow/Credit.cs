@@ -1,9 +1,48 @@
 namespace KvStore.Core.Flow;
 
+// Flow control. Overload makes heavy clients wait, while light ones go on. Each place where bytes can pile up has a
+// Credit, and the wait for it is a Claim. There are two kinds:
+// * A BacklogCredit counts what a consumer has yet to take. Small claims overtake large ones, so the clients in a long
+//   queue share the bytes equally, and light claims pass on a reserve. Its limit may follow the consumer's rate: about
+//   50 ms of it, plus a round trip. A consumer without progress is ignored until it catches up.
+// * A MemoryCredit counts what clients hold themselves. Its claims wait in order, and one may exceed the limit, which
+//   prevents a deadlock.
+//
+//   Bytes                                       Default limit          Who waits             Owner
+//   replies, input, large requests, HTTP        shares of the budget   their clients         MemoryBudget
+//   long replies between two socket polls       1 to 8 MiB, or 20 ms   readers               MemoryBudget
+//   mutations that peers have not applied       128 KiB to 8 MiB       writers, slot moves   WriteWindow
+//   the unsynced log, or its lead on a snapshot 16 MiB                 writers, slot moves   WriteWindow
+//   changes that indexes have not read          8 MiB                  writers, slot moves   WriteWindow
+//   messages in flight to a node                512 KiB to 2 MiB       publishers            PeerLinks
+//   a link's unanswered heavy requests          1 MiB                  its callers           OutgoingLink
+//   a link's unacknowledged replies             512 KiB to 4 MiB       its requests          IncomingLink
+//
+// A connection whose command has not begun has a Wait. One whose command has begun, such as BLPOP, has an IContinuation
+// with its state. In both cases the ReadyQueue keeps the batch until it is woken. A continuation names what wakes it:
+// the end of its own work, or a Signal. A wait for a state that nobody reports is a Condition, which that queue tests
+// after each input. The queue grants one claim, runs it, and looks again, so the last claim may overshoot the limit.
+//
+// A local read is rolled back when its reply turns out to be long, so it holds nothing while it waits (ReplyClaim).
+// Other commands are judged by the connection's last reply or write, and a link's first request by the size of its
+// keys. Forwarded writes wait at the node that runs them. Those above level leader wait outside the rounds, so their
+// timeout does not run. A peer whose log or indexes are behind delays its acknowledgements, which slows the other
+// nodes' writes and commits too.
+//
+// Credits bound what all clients hold while they wait. MemoryAccount bounds the one request that runs. BatchLimits says
+// how to add a limit.
+//
+// Known limits:
+// * A light reply waits for the heavy ones that are in flight on its link.
+// * Keyspace events for other groups count in the message window, but their writers do not wait for it.
+// * A node that gets less than a quarter of a core counts as slow, and may lose the leadership.
+// * Many small requests are served in order, so each client waits for one pass over all the others.
+// * A transaction is atomic, so a huge one keeps all other clients waiting.
+
 /// <summary>
 /// Bounds the bytes that one kind of work has in use, and queues the claims that must wait. It reads no clock and
 /// grants nothing by itself: its owner calls <see cref="Tick"/> and <see cref="TryGrant"/>. Its two kinds differ in
-/// their order and in how they avoid a deadlock. Any thread. docs/internals/flow-control.md lists the instances.
+/// their order and in how they avoid a deadlock. Any thread.
 /// </summary>
 /// <param name="reason">The word under which reports show its waits.</param>
 /// <param name="limitBytes">Its first limit.</param>

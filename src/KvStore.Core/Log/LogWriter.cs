@@ -1,5 +1,42 @@
 namespace KvStore.Core.Log;
 
+// Storage. A node persists its keyspace in a write-ahead log with group commit, plus fuzzy snapshots. Segments and
+// snapshots share one framing: LogFormat lists the files and the format's versions, LogHeader and LogRecord give the
+// layouts, and the payload is a sequence of idempotent items (LogItem).
+//
+// A write takes three steps:
+// 1. The store executes it, and appends its mutations to the log's buffer. Those of a transaction, a script or a
+//    command with several writes are one item, so recovery finds all of them or none.
+// 2. Everything that was executed during the previous write of the log goes into one write, and under the fsync policy
+//    "always" into one fsync. Each record also states the position that was known to be synced when it was written.
+// 3. Only then is it published. So a peer has nothing that the origin's log lacks, except after a power cut.
+//
+// A voter syncs each promise (PromiseItem) and tail (TailItem) before it answers, under every policy. A committed entry
+// is logged again as ordinary mutations, followed by its receipts. A snapshot stores the promise and an undecided tail,
+// but no receipts.
+//
+// A version is never reused, even after a power cut or a clock step. Under every policy, no write leaves the node until
+// a ClockReservation above its version is durable, and a restart stamps above the reservation that it finds.
+//
+// Segments start at 1 MB and double up to kv.log.segment. A frequently synced log writes zeros ahead, which makes syncs
+// faster on ext4. A log that has lost its end is still a valid log, so the writer creates a SegmentMarker when it
+// enters a segment. The marker is durable after the segment and before its first sync, so no crash leaves a log that
+// contradicts it. An outdated marker is harmless, because it states only a lower bound.
+//
+// Every sync goes through FileSync, because .NET's own calls ignore a failed fsync. After such a failure the node
+// stops, and the next start rewrites everything that no record reports as synced before it builds on that.
+//
+// The other parts are described at their types:
+//
+//   Snapshotter, SnapshotWriter   take snapshots, after which the older log is deleted
+//   DiskRoom                      divides the disk's space
+//   Recovery                      reads the folder at a start, and tells a power cut from damage
+//   Scrubber                      checks the files in the background
+//   FolderRepair                  repairs a damaged folder, with Reconstruction and Salvage
+//   Disks                         finds a slow disk
+//   ColdTier                      keeps long values only in these files
+//   HistoryRetention              keeps the replaced files, so that a past moment can be restored
+
 /// <summary>
 /// Writes the log: items collect in a buffer, <see cref="Write"/> makes a record of them with one write(2), and a sync
 /// goes on meanwhile. A state machine over <see cref="IDisk"/> with one owner, who calls <see cref="OnDone"/> with

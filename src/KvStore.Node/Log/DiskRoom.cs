@@ -4,6 +4,20 @@ using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Node.Log;
 
+// Three rules divide the free space and the node's own files:
+// 1. The data stays within a third, or within a quarter if a return to the peers may have to copy it. Above this
+//    DiskCeiling, which the replicas exchange, writes evict keys or are refused, as for memory. SnapshotSize estimates
+//    the data. Tombstones cause no eviction, but writers wait while they exceed the ceiling by an eighth.
+// 2. The log leaves the next snapshot its space, and a quarter more. When it reaches that space, a snapshot starts and
+//    writers wait. They may log one byte for every four that the snapshot writes. A load and a return wait too.
+// 3. No segment is created in that space. The rest of the current segment is then the reserve, which only writes that
+//    add no data may use.
+//
+// A disk is too full if no snapshot fits even at the ceiling. That is a fault of one node: it restricts no peer, and
+// evicts only if half of the ceiling would fit. Its reserve may grow by a quarter of the free space, plus what
+// deletions have freed. The last 64 KiB are kept for FLUSHALL and its snapshot. A start without room for a segment
+// creates an empty one, and frees the unused end of the last.
+
 /// <summary>
 /// Divides the disk into equal parts for the last snapshot, the log and the next snapshot. One is the data's ceiling.
 /// When the log reaches the space of the next snapshot, one is taken, and writers wait for it.

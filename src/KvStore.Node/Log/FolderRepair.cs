@@ -10,6 +10,22 @@ using KvStore.Node.Reporting;
 
 namespace KvStore.Node.Log;
 
+// A repair treats the intact records of a damaged folder as messages that arrive late. Salvage says why that is safe.
+// 1. Survey. SalvageReader reads past each damaged place, to the next valid record. FolderSurvey notes the identity,
+//    the registry, the positions, the promise and the tail.
+// 2. Decide. DonorSearch gives DiscardRule its evidence. A snapshot's version vector bounds what its lost blocks
+//    contained. Nothing bounds a lost log record, so that needs witnesses: intact voters that have installed an epoch.
+//    With kv.log.accept-damage this step is skipped, and no donor is needed.
+// 3. Keep. The files are linked or copied into damaged-N. The file "repairing" names that folder, and is synced before
+//    the log is cut at the damage. While it exists, every start begins at step 1, with the kept files.
+// 4. Catch up. If the part before the damage is incomplete, or older than the peers' watermark, the replica loads a
+//    donor's keyspace instead. It keeps its identity.
+// 5. Merge. Salvage applies and logs the records that the keyspace lacks. If they renew values that the donor has
+//    freed, a second pass restores those. After a sync, "repairing" is deleted, and only then does the replica serve.
+//
+// The damage may have taken the users. So a replica that needs or has a donor refuses administrative commands until it
+// has that peer's definitions.
+
 /// <summary>
 /// Repairs a damaged data folder. It surveys the intact records, and waits for a <see cref="RecordRepair"/> or until
 /// the <see cref="DiscardRule"/> lets it give up the others. Then it keeps the <see cref="DamagedFiles"/>, lets the

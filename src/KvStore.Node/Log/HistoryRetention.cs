@@ -8,6 +8,45 @@ using KvStore.Serving.Views;
 
 namespace KvStore.Node.Log;
 
+// History. A node keeps the segments and snapshots that a newer snapshot replaces, as PostgreSQL archives its
+// write-ahead log. It moves them into the subfolder "history" (HistoryFolder), which recovery, repair and scrubbing
+// never read. MomentBackup restores a past moment from them.
+//
+// Time markers. Versions cannot date the log, because merges and evictions carry old clocks. So a TimeItem precedes the
+// first item of each millisecond, and ends each snapshot (TimeMarkers). A flush begins an item, and gets a later marker
+// than the items before it. Only the writes of its transaction or round may precede it in that item. Markers go back
+// only if the node's clock does. An idle node writes none. Nor does a node under repair, so that time cannot be
+// restored from it.
+//
+// Pruning deletes whole spans, each a snapshot or the log's beginning with the segments after it, until three limits
+// are met:
+//
+//   age    kv.history.retention since the span's last file was replaced
+//   size   kv.history.max-size, by default the greater of Pruning.AutomaticBytes and twice the largest span
+//   room   half of the free space, including the kept files, that the next snapshot does not need
+//
+// The limits do not cover the current snapshot and log, so a quiet node's history may reach back much further
+// (HistoryReach). Kept bytes count as free wherever the node plans its space. If a write of FileDisk still finds the
+// disk full, all kept files are deleted, and the write is repeated.
+//
+// A purge deletes the kept files, seals the current segment, and takes a snapshot in the next one. No file is kept
+// meanwhile. Deleted values are then gone, but the names of deleted keys and members are in the new snapshot if their
+// tombstones were not yet collected. Set-aside backups and damaged-N stay. A node purges:
+// * on KVHISTORY PURGE, whose reply follows the deletions. A leader with an archive keeps the files until it has
+//   uploaded the new segment, for at most ArchivePatienceMs after the snapshot.
+// * at a start with history off that finds time markers.
+// * at the beginning and the end of a repair, because the log in between lacks writes.
+// * at a rebuild. The snapshot then waits until the replica has loaded, and its peers have its merge.
+//
+// A finding of the scrubber causes no purge. A damaged snapshot is not kept, but a damaged segment is, for its records
+// before the damage.
+//
+// Reading. HistoryFiles ends the last segment at the synced position, so a crash never takes back what was read.
+// KVHISTORY FILES syncs the log first. Its field complete-until is the time up to which the files have every logged
+// item, which on an idle node is the present. The files contain all keys and the users' password hashes, so KVHISTORY
+// is in @admin, and also needs permission to read all keys. Tools read a running node through NodeHistory, and a
+// stopped one through FolderHistory.
+
 /// <summary>Decides when kept files are pruned, and purges them. Used on the store's turn.</summary>
 internal sealed class HistoryRetention(
     IHistoryDisk disk, DurabilitySettings settings, Replica replica, WriteAheadLog log, Snapshotter snapshots,

@@ -8,6 +8,13 @@ using KvStore.Serving.Views.Statistics;
 
 namespace KvStore.Node.Log;
 
+// Replaying the log from a snapshot's start makes the fuzzy snapshot exact. The version vector, the clock reservation
+// and the registry are captured at the start, and written after the data. No tombstone is collected meanwhile.
+//
+// A snapshot starts by kv.log.snapshot-after, or when space is short (SnapshotSchedule). It hurries in the second case,
+// and also while a cache's tombstones take over 1/64 of its memory limit. While values are cold, it tries to write as
+// fast as the log grows. If its reads are too slow for that, and the log is longer than the data, writers wait for it.
+
 /// <summary>
 /// Takes snapshots, one chunk of the keyspace every few milliseconds between batches. Publishing a snapshot deletes the
 /// log before its beginning.

@@ -9,6 +9,19 @@ using KvStore.Serving.Sessions;
 
 namespace KvStore.Node.PubSub;
 
+// Each batch of published messages goes straight to every member of the group, with this node's causal position. The
+// receiver's CausalInbox queues a sender's batches until its replica covers that position. GroupRelay sends a node of
+// another group only the messages that it has a subscriber for. They wait in the same way, for the Dependencies in that
+// group.
+//
+// KeyspaceNotifier names a command's keyspace events on the node that runs it. While any peer wants events, they travel
+// with the mutations as NamedMutations. The receiver applies these, and publishes the events of the keys that changed.
+// Backfills and anti-entropy carry no events, so the receiver derives them from the entries. An entry changes a
+// keyspace only once, so a write has either named or derived events.
+//
+// A group's leader passes the events to the GroupRelay as messages, chosen by each receiver's setting. Keys in ranges
+// that the group does not own have no events, which hides the import and the deletion of a slot move.
+
 /// <summary>
 /// Carries published messages between nodes, at most once as in Redis, and delivers each after the writes that preceded
 /// it. Used on the store's turn.

@@ -3,6 +3,18 @@ using KvStore.Search.Jobs;
 
 namespace KvStore.Node.Search;
 
+// A node with a data folder saves each HNSW graph as graphs/ID.kvg, where the id is a hash of the index's name and the
+// field's position and options. The file (GraphFile) has a hash and the links of each vector, about 80 bytes by
+// default, but no keys or vectors. It is only a cache.
+//
+// * Once enough of the graph has changed, the file is replaced by a rename. A clean stop saves nothing more.
+// * After a start, the index reads its keys, and then matches the saved nodes with the vectors by hash (GraphRestore).
+//   New vectors are linked, and the neighbours of missing ones are reconnected.
+// * The graph is rebuilt if half of the saved nodes are missing. It is rebuilt with a warning if the file is damaged,
+//   or has another id or version.
+// * If a write fails, or could take too much of the free space, the node warns once, and the old file stays.
+// * Dropping the index deletes the file. Scrubbing and backups ignore the files, and a new node builds its own graphs.
+
 /// <summary>
 /// Saved vector graphs, in a subfolder of the data folder, where recovery and repair do not look. Nothing is synced: a
 /// file that a power cut has torn fails its checksum.

@@ -6,6 +6,24 @@ using KvStore.Search.Vectors;
 
 namespace KvStore.Search.Indexing;
 
+// Keys and terms have small ids, and no objects. All structures are updated in place, and shrink as documents go.
+//
+//   Column         bytes by id: keys, terms, and each field's numbers, term sequences and sort texts
+//   PostingTable   each term's documents, fields and frequencies, in sorted blocks of fixed-width integers
+//   BTree          documents by number and then by key, and terms by text and by stem
+//   VectorIndex    a field's vectors, with an HNSW graph that only narrows the candidates of an exact scan
+//
+// A query moves a Window of ids over the index, and skips ranges without candidates. A union adds each word's postings
+// to the window's scores. An intersection lists its most selective clause, and tests the others. Phrases are tested
+// against the term sequence, so postings need no positions. A first page by a number is read from the tree, unless the
+// matches must be counted or are too few.
+//
+// A batch only queues its new and removed vectors for the field's Linker, which GraphUpkeep runs in the background.
+// Queries scan the unlinked vectors, so their answers are complete at any time. GraphPacing slows the writers that
+// leave too many unlinked. A small index or a selective filter skips the graph, and equal vectors share a node.
+//
+// Directory.Packages.props says why neither Lucene.Net's index nor USearch is used.
+
 /// <summary>
 /// The searchable form of a set of documents. Any number of queries may run at once, but <see cref="Apply"/> runs
 /// alone. The figures are those after the last Apply, and may be read at any time.

@@ -4,6 +4,24 @@ using KvStore.Search.Model;
 
 namespace KvStore.Search.Queries;
 
+// An aggregation runs on the client's node. It scans the index in pages, and a batch of writes is indexed between two
+// pages. Rows stream up to the first GROUPBY, SORTBY or LIMIT, which keeps only its accumulators or its best rows
+// (Fold). Pages come in id order, which differs between nodes, so that step orders its rows and groups by key (Rank).
+// The index itself does a leading count, limit or sort by one number. A vector clause selects all of its hits at once.
+//
+// Hits from other nodes are pulled in stateless parts (Fetch). A scan begins again if slots move, or if another copy of
+// the index replies.
+//
+// A cursor over the results of GROUPBY keeps its rows. A cursor over documents keeps only keys, and each read loads
+// those that still match. Keys mean the same on every node, so such a cursor outlasts a failover, a slot move or a
+// rebuilt index.
+// * Without SORTBY or LIMIT, it uses keyset pagination: it keeps a window of keys, and selects the next window in
+//   another pass over the matches.
+// * A sorted cursor selects all of its keys at once (KeySorter), because a changed value could move a document from one
+//   window to another.
+// * A transaction or script cannot wait for other groups. So a cursor over their documents also loads all rows when it
+//   opens, and keeps that copy for such reads, unless the copy would be too large.
+
 /// <summary>FT.AGGREGATE, or FT.CURSOR READ of documents. It pulls hits from a source, a page at a time.</summary>
 /// <param name="request">The aggregation.</param>
 /// <param name="cursors">The node's cursors.</param>

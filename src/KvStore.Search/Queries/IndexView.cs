@@ -4,6 +4,22 @@ using KvStore.Search.Model;
 
 namespace KvStore.Search.Queries;
 
+// A query waits until the backlog is indexed as far as it reached when the query began. It therefore sees what a GET
+// would, and never a partial index. After FT.ALTER, only the queries that use a new field wait until all keys have been
+// read again.
+//
+// Two kinds of query cannot wait: one in a transaction or script, and one that follows a long query which holds up the
+// next batch. They put the backlog's keys into a temporary index, hide those keys in the main one, and merge the hits.
+// If the backlog is too large for that, the first kind gets INDEXING, and the second waits. A selection that keeps
+// writes waiting for too long begins again in pages, unless it has a vector clause.
+//
+// The backlog remembers the keys whose cold values could not be read, and reads them again each second and for each
+// query. If one that the user may see is still unreadable, the query fails, because that key might match.
+//
+// Values are loaded from the keyspace, and a hit that has changed since its selection is tested again (HitFinder). So a
+// query that has waited sees each document as it was at some time during the query, but may see only a part of a
+// concurrent transaction.
+
 /// <summary>Asks an index about its visible documents, on any thread.</summary>
 internal delegate T Question<out T>(DocumentIndex documents, Func<string, bool>? isVisible, Budget budget);
 

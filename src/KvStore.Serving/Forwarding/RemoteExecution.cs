@@ -11,6 +11,62 @@ using KvStore.Serving.Pipeline.Waits;
 
 namespace KvStore.Serving.Forwarding;
 
+// Running commands on other nodes. A command that may not run on its client's node (the caller) runs in a remote
+// session on the node that may (the callee), and gets there in one hop. A remote session is a session and a batch that
+// the store runs like any other. Each request carries the connection's database, protocol, user and levels.
+//
+//   client -> caller   INCR k
+//   caller -> callee   session 7: INCR k, and the caller's position
+//                      the callee waits for that position, runs the batch, and writes its log
+//   callee -> caller   session 7: 6, and the callee's position
+//                      the caller waits for that position
+//   caller -> client   6
+//
+// A position is a version vector. Because both ends wait for it, a command sees what its client saw, and the client
+// reads its own write. Dependencies extends this to several groups.
+//
+// Route decides that a command must leave, and Targets finds the node:
+//
+//   at level leader, or preferring it   its group's leader (LeaderBarrier keeps reads in the own group local)
+//   at a higher level                   a round of that leader (FollowerReads keeps most reads local)
+//   any other, in another group         a replica there, which hands back what needs its leader
+//   a scan that goes on                 the node that made the cursor (CursorTag)
+//   KVCLUSTER ON                        the named node, also while it loads
+//   CLIENT LIST, KILL and UNBLOCK       every live node, and then this one, which merges the replies
+//   keys in several groups              a part for each group
+//
+// A node reaches its own round or part over a link to itself. A callee never sends a command on. It hands back the
+// first one that it may not run, with the rest, and does the same once its replies are long. The reply has the callee's
+// epoch, and the node with the older slot map gets the newer one. Placement checks a command's slots in the turn that
+// runs it, and again after every wait. A part of DBSIZE or FLUSHDB names the ranges that its group must serve, so the
+// parts cover every range even if the groups' maps differ.
+//
+// * Transactions are queued on the caller and sent with EXEC. Their commands about the connection or the node, such as
+//   CLIENT and CONFIG, run on the caller afterwards. WATCH goes to the session that will run the transaction. Each
+//   request names the connection's last WATCH, and a session that did not run it counts the watch as broken.
+// * Tracking: the caller tracks forwarded reads in its own group, because it gets the same writes (LocalTracking). The
+//   callee tracks the requests of other groups, and those with a script.
+// * Monitors: a caller that has monitors marks its requests. The callee then sends the commands that their scripts have
+//   called, and the caller shows them when it relays the reply.
+// * PipelineSender describes pipelines, BlockedClients blocking commands, and Link what happens after a failure.
+//
+// A command waits only for a limited time. By default:
+//
+//   for a leader that it only prefers, in an outage   the leader timeout, and then it runs on a replica
+//   for a leader, or at one for a follower's writes   5 s, then NOLEADER
+//   for its leader's writes, after the reply          5 s, then TIMEOUT
+//   for writes that another group has named           2 s, then it goes on
+//   for a live node of another group                  3 s, then CLUSTERDOWN
+//   for the end of a fence                            5 s, then TRYAGAIN
+//
+// A long command delays its leader, and then the followers that apply it. While a node is busy with one or with a large
+// message, and for 5 s afterwards, three limits are 30 s longer (PeerHealth.PatienceMs): that of a stalled link to it,
+// its group's waits for writes and for a leader to catch up, and the default timeout of a round whose voters are alive.
+// A node counts as dead as soon as it otherwise would.
+//
+// In tests/KvStore.Commands.Tests/Routing, routes.txt lists where each command runs, and Scripts shows the messages.
+// docs/internals/decisions.md has the rejected alternatives.
+
 /// <summary>
 /// Runs the commands of this node's clients on other nodes, and theirs here. A pure state machine. Its owner:
 /// <list type="number">

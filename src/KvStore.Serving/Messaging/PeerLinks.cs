@@ -5,6 +5,28 @@ using KvStore.Serving.Sessions;
 
 namespace KvStore.Serving.Messaging;
 
+// Shared state and messages. Both bypass the replica and the log, and ServiceMessages.cs has their types. MessageRelay
+// describes published messages and keyspace events.
+//
+// A node keeps a stop-and-wait link (PeerLink) to each live node of any group. A link begins with a full copy of the
+// node's state, and then carries the items that changed. Each end has an epoch. An end that starts over, because its
+// peer was unreachable or too far behind, takes a new epoch, and both ends send everything again.
+//
+//   State                 Item                                             When a link ends
+//   SharedSubscriptions   the number of subscribers to a name              dropped
+//   SharedKeyEvents       the classes of events that the node publishes    dropped
+//   SharedScripts         a script or the last flush, with a hybrid clock  sent to the other peers again
+//
+// No command suspends for this, so all of them work inside a transaction and on the leader. Instead, ReplyGate holds
+// the replies of a batch that changed an item until the live peers have acknowledged it.
+//
+// Function libraries are durable, so they travel with the users (Definitions). A change of one also sends an item over
+// each link, and its reply waits for that. If the library's own message is lost, the next status repairs it.
+//
+// The links also bound the published messages in flight. After every MarkBytes of them a node sends an update, whose
+// acknowledgement covers them, and publishers wait while this message window is full. A message also counts 16 bytes
+// for each subscriber on another node of the group.
+
 /// <summary>
 /// Copies a node's <see cref="ISharedState"/> to every reachable peer: everything when a link begins, then the changes.
 /// A pure state machine that tolerates lost, repeated and reordered messages, and sends nothing at rest.

@@ -4,7 +4,7 @@ using KvStore.Protocol.Resp;
 
 namespace KvStore.Serving.Pipeline;
 
-/// <summary>The indexes of a node; see docs/internals/search.md. Used on the store's turn.</summary>
+/// <summary>The indexes of a node; see SearchService. Used on the store's turn.</summary>
 public interface ISearch
 {
     /// <summary>The totals of all indexes.</summary>

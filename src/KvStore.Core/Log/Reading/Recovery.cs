@@ -1,5 +1,40 @@
 namespace KvStore.Core.Log.Reading;
 
+// Recovery begins on a thread of its own while the actor systems start (EarlyRecovery). The store continues it in
+// steps, and answers LOADING in between. It truncates only what a power cut can leave of unsynced writes. It refuses
+// any other damage, and the node then begins a FolderRepair.
+//
+// Let E be the position of the first invalid record, and the claim the greatest synced position that any record states.
+// A hole is an invalid record that is followed by valid ones.
+//
+//   E is before the claim                                                          refuse
+//   a segment after E's unsealed one has a valid record                            refuse
+//   the log ends before the marker's segment                                       refuse
+//   the same, but no segment or snapshot is left                                   warn, and start empty
+//   the marker's segment is shorter than allocated, and may have lost records      refuse
+//   no valid record follows E (a torn tail)                                        truncate
+//   a hole under the fsync policy "always"                                         refuse
+//   a hole in a segment that began in this boot of the system, or an unknown one   refuse
+//   a hole that is followed by the record of a clean stop                          refuse
+//   any other hole                                                                 truncate
+//
+// Truncation is safe because a power cut takes only unsynced data, and E is not before the claim. But the claim lags
+// behind the last fsync, so corruption of newly synced data can look the same.
+// * Under "interval" and "never", a replica therefore reports data as durable only when a record that claims it is
+//   synced too. An idle node writes an empty record for this. One corruption can then destroy the reported data or the
+//   claim, but never both, so recovery detects it.
+// * Under "always", replies follow the fsync immediately, so any hole may contain acknowledged data. The boot id, which
+//   some containers regenerate, is too weak as evidence there.
+// * A vote waits for one sync under every policy. Under "interval" and "never" its claim is written before it leaves,
+//   but not synced. So recovery misses the corruption of a vote only if the power also fails before the next sync.
+//
+// Recovery cannot detect:
+// * an older copy of the folder, or the loss of the log's end in a folder without its marker,
+// * last records that were overwritten with zeros, or cut off beyond the allocated size before the segment was sealed,
+// * a flipped bit in the very last record,
+// * corruption of the last two fsync intervals before a crash, if the system also rebooted (it truncates and warns), or
+// * corruption of a clock reservation, if the power fails before the next record is on disk.
+
 /// <summary>
 /// Reads a data folder at the start: the newest snapshot, then the log from where it began. In steps, so that the owner
 /// can answer clients in between. It changes nothing in the folder: what it cuts is cut by the header of the segment

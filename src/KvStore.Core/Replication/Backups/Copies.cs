@@ -4,7 +4,7 @@ using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Backups;
 
-/// <summary>Serves the copies from which exact backups are made; see docs/internals/backups.md.</summary>
+/// <summary>Serves the copies from which exact backups are made; see BackupRun.</summary>
 /// <remarks>
 /// Invariants: a cut has only committed writes, and whole transactions. No copy outlives the contents that it began on.
 /// </remarks>

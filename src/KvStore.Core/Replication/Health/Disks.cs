@@ -1,5 +1,16 @@
 namespace KvStore.Core.Replication.Health;
 
+// Each replica times its syncs, without its own pauses and with an allowance for their size (DiskTimer). While they are
+// slow it sends a DiskReport. Its peers then sync and report too, because a hung leader leaves them idle. While the
+// store's thread is blocked in a write, BusySignal sends the report in place of its heartbeat.
+//
+// A disk is at fault if, for a leader timeout, its syncs take at least 500 ms and four times as long as those of an
+// eligible peer. It recovers through the usual probation (Hysteresis).
+//
+// A replica with a faulty disk hands forwarded writes back. It may have applied mutations that it cannot log, and so
+// cannot send. A new leader therefore waits only the grace time for it. While its log is stuck, it is the last choice
+// as a donor, no slot move begins, and restarts, stops and "expired" events do not wait for it.
+
 /// <summary>
 /// Compares this replica's disk with its peers'. A slow disk is at fault only if a peer that could lead has a quick
 /// one. An idle disk proves nothing, so all replicas sync and report regularly while one of them is slow. No safety

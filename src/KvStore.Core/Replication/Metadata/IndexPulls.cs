@@ -1,5 +1,16 @@
 namespace KvStore.Core.Replication.Metadata;
 
+// The definition of a search index is the text of the commands that made it. It replicates as a function library does:
+// the last change of a name wins, and above level leader the voters confirm it.
+//
+// Indexes are part of the head of a DefinitionSet, which is logged and sent whole, until a change splits the set. From
+// then on they are in a Merkle tree by name (IndexTree):
+// * A change logs and sends only its own entries. The catalog finds them by comparing two versions of the tree.
+// * A node whose status has another hash is sent the head, and then pulls the subtrees that differ. A starting node
+//   finishes that before it serves.
+// * A later IndexesItem in the log does not repeat earlier changes, so only a peer can replace a damaged one.
+// * The latest DefinitionSet.MaxIndexes deletions are remembered. A node that has missed more may bring an index back.
+
 /// <summary>
 /// Anti-entropy for indexes: descends another node's <see cref="IndexTree"/> where the hashes differ, and fetches the
 /// entries in pages. Of the answers to a request and its retries only the first leads to another request, so a slow

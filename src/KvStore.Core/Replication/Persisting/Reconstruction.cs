@@ -2,6 +2,17 @@ using KvStore.Core.Log.Reading;
 
 namespace KvStore.Core.Replication.Persisting;
 
+// A FolderRepair needs a donor that serves, and there is none if every folder is damaged. So while it waits, the node
+// also tries to reconstruct the record at which recovery has stopped:
+// 1. It parses the damaged record, and sends every peer three hashes of each entry (EntryPrint).
+// 2. Each peer reads its own snapshot and log, in whatever state they are, and returns the entries that resemble one.
+// 3. The node puts these copies into the record, alone and in combinations, until the record has the checksum in its
+//    head (RecordCandidates).
+// 4. RecordRepair writes the differing bytes back, and recovery goes on from that record.
+//
+// Only the checksum decides, so no peer is trusted. The node logs nothing that assumes a loss until it gives up. It
+// does that once a donor serves, and either that donor suffices or no peer has helped.
+
 /// <summary>
 /// Reconstructs a damaged record from the peers' copies of its entries. The peers search their files, so none has to
 /// serve. The result is the original byte for byte, and so no version, vector or vote changes.

@@ -3,10 +3,27 @@ using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.Persisting;
 
+// This is the last step of a FolderRepair. It is safe for three reasons.
+//
+// No deleted key returns. The replica stays registered, and reports nothing as synced, so the watermark does not
+// advance. A record at or below the watermark is dominated at the donor, and is dropped if its key is absent. Above it,
+// every tombstone still exists. Statuses report the records' origins as open, so no peer closes one before the merge.
+// None of this is true of a forgotten replica, which therefore does not merge. It sets its held writes aside, unless it
+// had logged them before the damage.
+//
+// No vector claims lost data. Mutations keep their numbers, so a lost record leaves an ordinary gap. A stored vector is
+// merged only if no damage precedes it.
+//
+// No commit is rolled back without consent. The replica votes again by the rules for a voter that has lost data
+// (docs/internals/consensus.md). If fewer than half of the voters are intact, or its commits still have a gap, it needs
+// kv keep or a peer that covered the damage. After sync sessions with all voters, it then commits the tail with the
+// highest term that fits the beginning of the gap, if a voter has one. It skips the rest of the gap, so that the later
+// numbers are not decided twice.
+
 /// <summary>
 /// Merges the intact records of a damaged folder into a keyspace that has caught up with a peer, as if they were late
 /// messages. Its owner calls <see cref="Prepare"/> and <see cref="Begin"/> during recovery, <see cref="Step"/> while
-/// one is due, and <see cref="End"/> once the result is synced. docs/internals/storage.md has the argument.
+/// one is due, and <see cref="End"/> once the result is synced.
 /// </summary>
 public sealed class Salvage
 {

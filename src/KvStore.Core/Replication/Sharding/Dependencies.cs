@@ -1,5 +1,13 @@
 namespace KvStore.Core.Replication.Sharding;
 
+// The next holder of a lock in one group must see the data that the last holder wrote in another. So a receiver waits
+// for the dependencies in its own group, and passes the others on. Any replica that the new holder reads then waits for
+// that data. This costs a message 24 bytes for each node that has written recently (ForeignWrites). Anti-entropy and
+// slot moves carry no dependencies.
+//
+// A replica does not wait for the writes of a node that it does not hear. So a connection that uses another group's
+// leader also sends its other commands there, unless its replica reports a link to that leader (NodeChooser).
+
 /// <summary>
 /// Causal order between groups, by a vector clock: the recent writes of other groups that this node's clients may have
 /// seen. Requests, replies, mutations and published messages carry it. Their receiver merges it into its own, and first

@@ -4,9 +4,50 @@ using KvStore.Core.Storage.Cold;
 
 namespace KvStore.Core.Replication.Tiering;
 
+// Cold values. Long values leave memory, and are read back from the log and the snapshot, as in Bitcask. Both have
+// every value verbatim, so the tier has no format or compaction of its own. An embedded store such as RocksDB would
+// write the data again, and outside the simulator.
+//
+// A ColdValue replaces the value in its record or page. Strings, fields of hashes, JSON documents and chunks can be
+// cold. Versions, digests, expiry and undo use only that stub, so the peers cannot tell which of a replica's values are
+// cold.
+//
+// ValuePlacement sees each record that is written or replayed, and notes the positions of its long values. Those in
+// memory wait in a CLOCK queue (ResidentValues), in which the fields of a hash share their key's time of use. A
+// document of which the log has only patches is stored whole before it leaves (PatchedDocuments). A value that is read
+// returns to memory only if its key was used as recently as that of the value it would displace, so a scan displaces
+// nothing.
+//
+// EntryView.Value reads a cold value at once, and blocks the store's thread while it does. That makes every reader
+// correct. The frequent readers fetch ahead instead, through IDisk, and then find the value among the RecentValues:
+//
+//   a command                                  at admission, as a Wait, also for the next commands (ColdKeys, ValueUse)
+//   a request above level leader               before its round
+//   SORT at level leader or below              the weights, and then the values of the selected elements
+//   a snapshot, a sync donor, a backup         the next part of its walk
+//   an index, a search's results, a slot move  the next keys (KeyFetches)
+//
+// A snapshot copies the cold values like any other, and gives each a second position. That counts only once the
+// snapshot is published, so a failed one changes nothing. Then the older files are closed: the walk has seen every
+// entry that existed throughout, and all others are in the log after its start. Until then the tier keeps its files
+// open, so retention and repair may move or delete them.
+//
+// Every read is checked against the value's hash. If it fails, or takes a leader timeout, ValueRepairs asks all live
+// peers for the value, and logs a copy with that hash. It also repeats the read, in case the fault passes. A failure
+// counts as a finding of the log's Scrubber, whose snapshot waits for all such values. Until a copy arrives, the value
+// is an UnreadableValueException, and never absent:
+// * A request that meets it is rolled back, waits for the repair, and runs again (Reruns). If the peers do not answer,
+//   it fails with IOERR.
+// * A snapshot, a backup, a sync session and a slot move fail, and no snapshot begins by itself.
+// * An index reads the key again each second, and its queries fail meanwhile.
+// * A value that a late renewal brings back returns as its stub.
+//
+// A start reads a cold document again when the log patches it. If that read fails, so does the start, as for any other
+// read of the folder.
+
 /// <summary>
-/// Keeps the long values within <c>kv.limits.values-in-memory</c>. The others are read from the log and the snapshot;
-/// see docs/internals/cold-values.md. Without that limit, only the pages of a large return leave memory.
+/// Keeps the long values within <c>kv.limits.values-in-memory</c>. The others are read from the log and the snapshot.
+/// Without that limit, only the pages of a large return leave memory.
 /// </summary>
 /// <remarks>
 /// Invariants: a value leaves memory only if a segment or a published snapshot has its bytes. A snapshot is published

@@ -3,6 +3,19 @@ using KvStore.Core.Storage.Cold;
 
 namespace KvStore.Core.Replication.Writes;
 
+// The account refuses where a Credit would wait, because no other client can free the memory of the running request. It
+// charges for copies, and not for reads, so a command that walks a cold key holds only the values that were read last.
+// * A collection or string that is written whole is charged before it is read if its size is known, and as its
+//   MemberBatch grows.
+// * Gathered members (CopiedMembers), JSON text and a reply are charged as they grow.
+// * A transaction, script or draft is charged before each write, for its mutations and for the growth of the keyspace
+//   since it began.
+// * A read in slices keeps its memory across turns, and so asks the MemoryBudget, which counts the other connections.
+//
+// A charge precedes its command's first write. So a refused command has changed nothing, and a transaction exceeds the
+// account by at most its last command. A read that still fails to allocate gets an error. A write that fails to
+// allocate ends the node, because it may be half done.
+
 /// <summary>A request would need more memory than a node has for it. Its command has changed nothing.</summary>
 /// <param name="message">The error for the client.</param>
 public sealed class RequestTooLargeException(string message) : Exception(message);

@@ -7,6 +7,15 @@ using KvStore.Serving.Sessions;
 
 namespace KvStore.Serving.Forwarding.Caller;
 
+// A connection has two sets of levels: those that are promised, and those that it prefers. By default, commands at
+// level one prefer level leader (ConsistencyLevels.Preferred). A request carries the preferred levels, so the callee
+// needs no rule of its own. While a leader is skipped, commands use their promised levels. The node keeps sending
+// barriers, and returns to the leader after the first timely one.
+//
+// All reads that arrive while a barrier is in flight share the next one. While this node has writes out of order, a
+// batch repeats its barrier, up to a limit (BatchState). A read of a key that has expired here goes to the leader,
+// which may have renewed it.
+
 /// <summary>
 /// An empty request to a group's leader, which ends once this node has the leader's position, like Raft's ReadIndex.
 /// One is in flight at a time. It has two uses:

@@ -8,6 +8,21 @@ using KvStore.Serving.Sessions;
 
 namespace KvStore.Serving.Forwarding.Caller;
 
+// The caller looks ahead over the simple commands of a pipeline, and sends one request to each group. PipelinePlan has
+// the rules for their order.
+//
+// Transactions of simple commands and scripts share that request, and so one round and one receipt. If the request
+// begins with EXEC, the caller has queued that transaction. Later ones travel as the client sent them, and the callee
+// queues them. The caller uses a transaction's replies only if that of EXEC is among them, so a transaction is handed
+// back as a whole. If the request fails, each EXEC gets the error. So a transaction that is too long for an entry also
+// fails the others in its request, and none is applied.
+//
+// The caller stops looking ahead at a transaction that:
+// * is guarded by WATCH, or does not end with EXEC in this batch,
+// * has a command that is unknown, has the wrong arity, or is denied to the user,
+// * has a blocking command, a scan, or a command without keys other than a script, such as SELECT or PUBLISH, or
+// * would be in flight together with a request to another group.
+
 /// <summary>
 /// Sends a command together with those that its <see cref="PipelinePlan"/> adds, in one request for each group. In
 /// this node's group, only the commands up to the last write that needs the leader go there. The dispatcher runs the

@@ -5,6 +5,28 @@ using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Serving.Forwarding.Links;
 
+// A link carries the frames of all remote sessions from one caller to one callee, and back. All connections of a round
+// share a segment, and segments keep their order with the mutations, because both use the same connection. Link numbers
+// grow, so a late duplicate never reopens a link.
+//
+// A link is lost when its node has been silent for the length of a Lease and counts as absent, or when it has
+// acknowledged nothing for MaxStalledMs. An unused link ends too. A stopping callee says so, and waits until its
+// callers have ended their links. A leader does that once it has a successor.
+//
+// Two rules make a failure safe:
+// 1. A write that needs the leader is sent again only if it is known not to have run. After a lost link, a request's
+//    commands up to its last write get TIMEOUT, except those that only prefer the leader. The rest are admitted again
+//    (RemoteReplies). Above level leader, the next leader knows from its Receipts whether the request ran.
+// 2. A write that was given up never runs later. The callee writes only under a Lease, which the caller renews for as
+//    long as its segments are acknowledged. The caller gives a link up only after a reset or the end of the lease. So a
+//    callee that resumes from a pause, or gets a delayed segment, waits for a new lease, and gets a reset instead. To
+//    give up a single write, the caller closes its session, and stops renewing the lease until that is acknowledged.
+//
+// The second rule assumes that a paused machine's monotonic clock goes on, or that its wall clock then steps forward.
+//
+// A new link needs one round trip for its first lease. No request can have run before that, so a link to another group
+// that gets no answer ends early if another replica can take its requests (OutgoingLink.IsUnanswered).
+
 /// <summary>
 /// One end of a reliable, ordered stream of frames over messages that may be lost, duplicated or reordered. It uses
 /// go-back-N: numbered segments, cumulative acknowledgements and a window. A pure state machine.

@@ -6,6 +6,31 @@ using KvStore.Serving.Views;
 
 namespace KvStore.Serving.Pipeline.Blocking;
 
+// Blocking commands. One that finds nothing joins a queue for each of its keys, on the node that ran it (WaitQueues).
+// After each command, transaction, script and peer message, the waiters of the changed keys run again in order
+// (WaiterRunner).
+//
+// The client's node, the caller, enforces the timeout. When the time is up, or on CLIENT UNBLOCK, a disconnect or
+// shutdown, it withdraws the request. The callee then hands it back, or answers with the element that it has already
+// popped. Waiters are also handed back when their range is fenced or the leadership moves.
+//
+// A link's lease does not show that a caller is still alive. So a ready key is first offered (Offer): the callee sends
+// a segment, and pops only once the caller has acknowledged it. A caller without a lease, or without a timely answer,
+// gets its waiters back, which affects only their order. Later waiters, pops, deletes and reads of the key wait for the
+// offer. Pushes, scripts and transactions do not.
+//
+// At level leader, a pop that was blocked at a lost leader may have been served without its caller hearing of it. So a
+// leader tells its callers when it takes a waiter out of its queues, and sends its position after each write to a key
+// with waiters. The pop goes to the next leader with the last such position (its Doubt). It keeps waiting there only if
+// half of the replicas follow that leader, and the old leader wrote none of its keys after that position. Otherwise it
+// gets TIMEOUT.
+//
+// * At a new leader, the waiters of each caller keep their order.
+// * A caller that lags behind the leader beyond its timeout delivers the element before it has applied the pop, unless
+//   its replies must wait for copies.
+// * A caller that stops answers its waiters with LOADING, but delivers an element that is in flight.
+// * A client that half-closes its connection is dropped without a reply, as in Redis.
+
 /// <summary>
 /// This node's connections that are in a blocking command, and everything that ends a wait early: the timeout, CLIENT
 /// UNBLOCK, a disconnect and shutdown. There is at most one for each connection. Used on the store's turn.

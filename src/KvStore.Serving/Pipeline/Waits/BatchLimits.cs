@@ -8,6 +8,16 @@ using KvStore.Serving.Views;
 
 namespace KvStore.Serving.Pipeline.Waits;
 
+// To add a limit on batches, change only this file:
+// 1. Create a BacklogCredit with a reason and a limit. The reason appears in CLIENT LIST, INFO and the console.
+// 2. Add a method to Limits that returns the credit's Await for the batches concerned, and null for others. Remember
+//    that EXEC and scripts run commands that the batch does not show.
+// 3. OnRun knows what a run has written. Count bytes with the credit's Add, and give them back with a negative number.
+// 4. Tick runs ten times a second. Give bytes back there to limit a rate, and call the credit's Tick if it has a
+//    reserve or a patience.
+//
+// A wait of single commands belongs in CommandWaits. Return a Wait there, and call its End when the cause is gone.
+
 /// <summary>
 /// The credits for which a batch waits before it runs, in a round or outside one. A new limit on clients belongs here.
 /// Used on the store's turn.
