@@ -9,7 +9,7 @@ namespace KvStore.EndToEnd.Tests.Migration;
 [Trait("Category", "Slow")]
 public sealed class ExportAbsenceTests : IAsyncLifetime
 {
-    /// <summary>The permissions that docs/reference/following.md asks for.</summary>
+    /// <summary>The permissions that docs/reference/import-formats.md asks for.</summary>
     private const string Rules =
         "~* +@read +@connection +info +time +session +kvcluster +function|dump +function|list";
 
