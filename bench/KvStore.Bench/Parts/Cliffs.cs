@@ -6,9 +6,36 @@ using KvStore.Commands.Execution;
 
 namespace KvStore.Bench.Parts;
 
+// The method: the leader of three nodes is compared with one Redis without a log, on keys of 1,000 to a million
+// members. Put Redis 8's redis-server first on the path. The time is that of the command thread in the best run, less
+// that of a small GET or INCR, and at least 0.1 ms. The report lists a case under 1 ms only if it fails, because a
+// round of consensus varies by that much.
+//
+// docs/internals/performance.md has the times of the known slow commands. These are the reasons:
+// * RENAME of a sorted set; RENAMENX, MOVE: Members are replicated under their key, so a new name is a copy.
+// * COPY of a list or stream: Each member gets a new version. Redis copies blocks of bytes.
+// * RESTORE of a hash or list: All members are unpacked and checked before any is stored and logged.
+// * LTRIM to 1,000; XTRIM, RPOP and LREM of many: Each member leaves a tombstone and changes the digest. Redis frees
+//   whole blocks.
+// * ZREMRANGEBYRANK of many; the other ranges, ZPOPMIN, XGROUP DESTROY and DELCONSUMER: The same, and linearizable
+//   copies the key's pages to undo its draft.
+// * RPUSH of many: Each element gets a position and a digest term, and the same copy is made.
+// * HSET of many; HDEL, HEXPIRE, SADD, SREM, ZADD, ZREM: Each member is a mutation, which linearizable drafts, undoes
+//   and applies again.
+// * MSET of many keys; MSETNX, MSETEX, DEL: The same for each key.
+// * XACK of many; XREADGROUP, XCLAIM: A pending entry is two such mutations: by id and by consumer.
+// * DUMP of a stream or list: Each member is converted to the format that Redis has in memory.
+// * DUMP of a hash with deadlines: A deadline is an entry of its own, which takes another lookup.
+// * SET of 1 MB; other writes of a whole string, BITOP: The value is logged and sent to the other nodes. A round also
+//   copies its request and reply.
+// * PFADD of many: A round copies and parses the long request again.
+// * JSON.ARRINDEX; JSON.GET of the root: It parses and compares every element.
+// * FLUSHDB of a million keys: Each key leaves a tombstone. Redis frees the keys on another thread.
+// * SWAPDB: It rewrites every key, so it is limited to 50,000 keys and members.
+
 /// <summary>
 /// Runs every data command on keys of several sizes, on three nodes and on Redis. It prints each row to standard error,
-/// and reports those that fail, are slow or grow faster. docs/operations/sizing.md has the method.
+/// and reports those that fail, are slow or grow faster.
 /// </summary>
 /// <param name="bench">The options.</param>
 /// <param name="subjects">Redis, and then KvStore at each level.</param>

@@ -5,6 +5,29 @@ using KvStore.Simulator.Plans;
 
 namespace KvStore.Simulator.Commands;
 
+// Without an option, clients use level one. The modes add the following, beyond what their descriptions below say:
+// * --leader sends plain and read-modify-write commands in pipelines, scripts and transactions. Half of the seeds use
+//   the default levels, some of them with kv.consistency.local.
+// * --collections has the faults of --leader. Its clients push unique elements and pop them.
+// * --linearizable and --quorum add changes of voters, transactions on lists and accounts, and renewals. In half of the
+//   seeds, "weak" clients at levels one and leader share keys with the others.
+// * --calm still delays, duplicates and reorders messages, and with --leader it has rolling restarts and handovers.
+//   Once the cluster has formed, TIMEOUT, NOLEADER, NOQUORUM and LOADING are violations.
+// * --resets has handovers, resets of up to 400 ms, and up to 10 % loss on all links.
+// * --losses uses groups of three or five. One node at a time loses its links and dies, and returns with its disk or
+//   without it.
+// * --groups has one to three nodes in each group.
+// * --chunks checks each place of a large string like a key. It does not combine with --collections.
+// * --bulk lowers the thresholds for runs, JSON patches and messages in parts.
+// * --modules uses so few items that the sketches are exact.
+// * --cold runs durable nodes with frequent snapshots. Each start draws a tiny memory limit, or none.
+// * --forgets has the voters forget a replica during a long partition. Without the option, a quarter of the seeds do.
+// * --upgrades runs the same code with a lower protocol version as its old build. Only RollingUpgradeTests runs real
+//   old code.
+// * --resizes has only faults that destroy no data.
+// * --mishaps lets two sides commit apart, and the operator runs kv keep when asked. No such run is linearizable, so no
+//   share of judged runs is required.
+
 /// <summary>Options that stand over what a seed draws: to look at one size of cluster, or to measure.</summary>
 internal sealed class PlanOptions
 {

@@ -5,6 +5,24 @@ using KvStore.Simulator.Runtime;
 
 namespace KvStore.Simulator.Faults;
 
+// Each seed enables about a third of the fault types, so that they do not mask each other. FaultKind lists them all,
+// and these are the main ones:
+// * Processes and machines: kills, pauses, power cuts, replaced disks, and clocks that drift or jump.
+// * Network: delay, loss, duplication, reordering; full, bridged and one-way partitions; wrong membership events.
+// * Disks: latency, stalls, no space, failed syncs, bit rot, torn writes, cut or deleted logs, and older copies of a
+//   folder. One fault damages a whole majority, each disk in another place.
+// * Operations: joins, leaves, replacements, snapshots, repairs, forgetting, and an empty node that starts first.
+// * At leader and above: moving, killing and isolating the leader; messages delayed past a renewed deadline.
+// * With --groups: faults timed to each phase of a move, and groups and spares that join or leave.
+// * With --cold: reads of values that are slow, fail or return wrong bytes, singly or for seconds; failed snapshots;
+//   and a flipped bit in a cold value that a peer has. If other faults damage a value's last copy, the simulator mends
+//   it in the end, in place of the operator's write. The checks read values past the faults, with StoredValues.Of.
+//
+// Then the faults stop and the cluster has five minutes to converge. Skewed clocks are corrected, unless the run has
+// only failovers, where that step would be a second fault. A simulated operator takes only the documented manual steps:
+// founding a cluster after a lost majority, forgetting replaced disks where the voters do not, choosing between
+// databases and kv cluster heal.
+
 /// <summary>Has the faults of a schedule happen, and ends them.</summary>
 internal sealed partial class FaultInjector(
     RunPlan plan, SimulatedCluster cluster, EventQueue queue, Trace trace, CoverageCounts coverage)

@@ -6,9 +6,26 @@ using KvStore.Simulator.Plans;
 
 namespace KvStore.Simulator.Faults;
 
+// The fault model. Quorums and the slot map survive any number of crashes, power cuts, pauses, partitions, lost
+// messages and wrong membership events, and a limited loss of data. A replaced, damaged or restored disk is such a
+// loss, as is any stop of a node in memory. The rules are:
+// * At most one node of a group is without its data at a time, and never the only one. A node that joins counts as
+//   such, and so does one that serves a database which it has founded apart from its group.
+// * At least half of the map's acceptors have their data. At quorum and above, a majority of each group's voters has.
+// * With groups, a node starts without its data only under kv.cluster.wait-for-majority. Without that setting, faults
+//   also begin only after the cluster has formed.
+// * The operator forgets only a replica whose data is gone.
+// * With groups, a restored copy is from after the first slot map.
+//
+// With --groups, --quorum or --linearizable, this class leaves out each fault that would break one of these rules, so
+// that every check applies. The exception is a damaged majority, where each commit stays readable on some disk.
+// --disasters lifts the rules. With groups it also destroys most or all disks of one, so the cluster may "fork". In
+// every mode, damage is accepted only while the rest of the group is intact, and no other data is lost until that node
+// has caught up.
+
 /// <summary>
-/// Says which faults would exceed the fault model of docs/internals/simulation.md at this moment. It limits ordinary
-/// runs with groups or quorums, and any run while a node recovers from accepted damage.
+/// Says which faults would exceed the fault model at this moment. It limits ordinary runs with groups or quorums, and
+/// any run while a node recovers from accepted damage.
 /// </summary>
 internal sealed class FaultModel(RunPlan plan, SimulatedCluster cluster)
 {

@@ -7,6 +7,18 @@ using KvStore.Simulator.Runtime;
 
 namespace KvStore.Simulator.Plans;
 
+// Ending all faults hides the states that a cluster cannot leave by itself. kv-sim run --liveness [--groups] heals only
+// a majority, as TigerBeetle's simulator does. Groups have three or five voters, default timing and one fixed seed
+// list.
+// 1. The cluster forms. Then any node may crash, pause, be cut off or have disk trouble, but none loses its folder.
+// 2. A bare majority of each group is healed. For 60 or 90 s the others, which may include the leader and the first
+//    seed, have permanent or flapping faults: death, pauses, cut, lossy or slow links, slow, hung or full disks, slow
+//    processors or wrong clocks. No operator acts. Invariants 32 and 33 of Runs/Invariants.cs judge this phase.
+// 3. All faults end, and the run settles like any other. The safety invariants apply throughout.
+//
+// Some seeds also have a vote to forget a replica, or a small memory limit that tombstones fill. replay prints the
+// waiting commands, the lasting faults and each node's view.
+
 /// <summary>Draws plans with a <see cref="LivenessPlan"/>: default timing, a light load, and no lost data.</summary>
 internal sealed class LivenessGenerator(long seed)
 {

@@ -3,6 +3,12 @@ using KvStore.Simulator.Runtime;
 
 namespace KvStore.Simulator.Plans;
 
+// kv-sim run --overload [--groups] has no faults, default timing, and a sixteenth of the sizes of messages, batches,
+// backlogs and the write window. Once the cluster has formed, each link gets a bandwidth, and one node's links half of
+// it. As on the real transport, signs of life overtake data. For 6 s, heavy clients of every node then pipeline several
+// times what the links can carry, at one, leader, linearizable or two levels at once. Light clients increment counters
+// meanwhile. Invariant 34 of Runs/Invariants.cs judges this phase.
+
 /// <summary>The last seconds of a run without faults, in which clients write more than the links can carry.</summary>
 internal sealed record OverloadPlan
 {

@@ -16,6 +16,97 @@ using KvStore.Simulator.Ledgers;
 
 namespace KvStore.Simulator.Runs;
 
+// The invariants that a run checks. The "Breaks" line of a mutant file refers to these numbers, so do not renumber
+// them. Checks/Judgement.cs lists the cases that a check may leave out.
+//
+//  1. A version identifies one mutation, and one value and expiry for each key in it. The members of a run share a
+//     version.
+//  2. A replica has every mutation that its version vector covers, or something newer.
+//  3. Data reported as durable survives any crash. Except under always, it also survives one flipped bit or the loss of
+//     the log's end, or recovery refuses to start.
+//  4. Acknowledged writes survive as their level and fsync policy promise; of two sequential writes the later wins.
+//  5. Each key's history is linearizable across nodes at quorum and above. Within a stable period it is on one node and
+//     at leader too, where transactions honour WATCH. Without faults they and scripts are also atomic across keys, and
+//     all of this holds at the default levels.
+//  6. Expired values never reappear, unless they were renewed in time or their deadline is still to come.
+//  7. Deleted values never reappear.
+//  8. Digests are equal exactly when contents are.
+//  9. Refused commands have no effect, and every value read was written.
+// 10. After the faults all nodes serve, follow one leader, converge, collect every tombstone and become quiet.
+// 11. A session token is honoured on every node.
+// 12. A rebuilding replica's values are in a durable backup, unless its disk is replaced or damaged.
+// 13. A request to another node runs at most once, and at levels one and leader never after it was given up. Under
+//     faults, a plain write at the default levels may run again, but not after its reply. A request to the leader runs
+//     after its client's earlier writes and before its later reads.
+// 14. A node that is cut off answers within 3 s. If the leader's failure is the only fault, every node does. With
+//     groups, each command for another group may add 6 s, and nothing is promised during a move. Above leader, a node
+//     without enough voters may add the consistency timeout to each command.
+// 15. Every element was pushed once and has a name of its own. It stays until it is delivered or trimmed. A pop whose
+//     outcome is unknown accounts for as many elements as it asked for, and no other command for any. An abandoned wait
+//     counts as its node ended it. An element that is pushed in a stable period is delivered at most once in it.
+//     Consumer groups of one name that different leaders created count separately. A pop that is blocked when its node
+//     dies takes nothing, unless its key was already on offer.
+// 16. Without faults, no pop stays blocked for 2.5 s while its key has an element.
+// 17. Sorted sets are in order, and at rest all nodes list the same types, members and pending entries. Every stream
+//     entry has then reached its consumer group or can still be read by it, unless a reply with its id was lost.
+// 18. Each epoch has one slot map, two groups never serve one slot, and only a move writes to a slot that its node does
+//     not serve. A replica that the voters forgot no longer counts as part of its group.
+// 19. When a move is committed, the sender has every write of the donor's replicas, the importer shows the same keys,
+//     and every replica of the receiver has them on disk.
+// 20. A key's versions grow across moves.
+// 21. After the faults all nodes have one map, the rebalance ends, and no group has stray keys.
+// 22. No node follows a short jump ahead of its wall clock, and at rest each follows its wall clock. The other checks
+//     judge expiry by the nodes' time.
+// 23. With --groups --calm, three more clients pass data on under locks, at the default levels. The next holder of a
+//     lock reads that data, in whichever groups the two are.
+// 24. All leaders that commit a number commit the same mutation. Committed versions grow, and in the end every replica
+//     has every acknowledged one.
+// 25. Above leader, transactions on lists are strictly serializable. As in Elle, the longest read of a list orders its
+//     appends, and the dependencies must form no cycle with real time.
+// 26. Above leader, every read of all accounts finds the same total.
+// 27. No reply at any level shows a write of a round before it is committed.
+// 28. At quorum and linearizable, no command fails at the other nodes if the leader's death or isolation is the only
+//     fault. This is checked in one group of three or more nodes.
+// 29. A protocol becomes active only when no registered replica can go back. Until then no node gets a message that it
+//     cannot read, and none ever gets such a folder. The active version never falls, and rises once all are upgraded.
+// 30. Above leader, a hash or field whose renewal is committed lives until its new deadline, even if the client got a
+//     timeout. Invariant 4 does not cover this, since it lets a key be absent that has had a deadline.
+// 31. A replica that the voters forgot returns with every value and deletion that the majority lacked, or a later
+//     write. A file counts only where versions cannot decide. The merge removes nothing that the replica showed, and
+//     brings back nothing that the majority had received, unless a deadline that the majority knew has passed. It is
+//     one write.
+// 32. With --liveness, each SET, GET and DEL through a healthy node succeeds within 5 s, at every level but all. The
+//     client repeats it after an error, and the time counts from its first attempt or from the end of the recovery.
+// 33. Meanwhile no healthy node answers OOM, stays above its memory limit for 40 s, or has over 64 waiting requests.
+// 34. With --overload, no command fails, no leader changes, no peer lags, and counters are exact. Light clients are
+//     answered within 1 s and heavy ones within 5 s, and no link queues more than it sends in a second.
+// 35. No rebuild, repair or truncation removes the last "live copy" of a committed write: one in the keyspace, tail or
+//     intact log records of any machine, running or not, or a later write of the same history. Set-aside and damaged
+//     files do not count. Only a fault, kv keep, kv forget or kv.log.accept-damage may take it. This has no excuse,
+//     even with --disasters.
+// 36. With --watch, mirrors that are fed only by KVWATCH end with the keys, versions and deadlines of the database.
+//     Their readers pause, and change nodes at random. They look up the deadlines of a changed hash's fields.
+// 37. Between a store's turns, no batch waits for a credit that has room, or for a wait that is over.
+// 38. With --modules, the history of each sketch and time series is linearizable at quorum and above.
+// 39. With --cold, each cold value is where its node would read it. A read fails, and a client gets IOERR, only at a
+//     place where the disk had a fault, and never for a read that hangs. At rest no value is damaged or overdue, and
+//     the count of cold bytes is exact.
+// 40. With --resets, at most one node of a group leads at any moment.
+// 41. With --losses, every write that a client was told of survives. The next leader has those of a lost leader, and no
+//     other write of that leader takes effect later. With --copies, a node that returns discards no such write.
+//
+// With groups, the invariants about replicas hold within each group, and those about clients across groups. A flush may
+// clear a key up to three times during its call.
+//
+// In addition, a machine's versions only grow, keys are deleted only on request, by a counted eviction or by a round
+// that finds them expired, nodes exit only for disk failures, and work is bounded: 20,000,000 events a run and 500,000
+// a simulated second.
+//
+// A "stable period" is a time in which each group has one leader, whose clock has passed all earlier writes. Other
+// faults may happen in it. It ends when another node leads, the leader dies, or a forgotten replica merges its writes.
+// For the clients of one node, it ends when that node loses its data. After the first period, a key is judged from its
+// next SET. A run without faults is one period, and so is one with --losses, or above leader within the fault model.
+
 /// <summary>All invariants of a run, and what calls them.</summary>
 internal sealed class Invariants
 {

@@ -1,5 +1,20 @@
 namespace KvStore.Engine.Downing;
 
+// The rule needs the kvstore transport and two actor systems. The simulator's runtime shares it. Each hazard has led to
+// one choice:
+// * One faulty observer flags healthy members as unreachable. A member counts as connected if it has seen the current
+//   gossip, by any path. The replica ignores the flag on a peer that this node reaches.
+// * Gossip spreads a faulty node's decision. A minority downs only itself. A majority downs all silent members
+//   together, and stops gossiping to them first.
+// * A faulty node quarantines a healthy one. A node in a majority gives up its membership only when half of the voters
+//   have removed it.
+// * A broken link prevents convergence. While a join or a leave waits, both ends reset their failure detectors.
+// * A restarted node waits for its predecessor's removal, which needs convergence even with weakly-up members. A member
+//   is downed after 1.5 s without gossip. If its group has a majority without it, a silent store suffices in place of
+//   the failure detector. One that the store hears again gets another 1.5 s.
+// * A new node makes a minority look like a majority. Joining nodes count only in the decision of one that knows from
+//   its data that it votes.
+
 /// <summary>
 /// Decides which members to down, on every member. It is Akka's <c>keep-majority</c>, changed so that a connected
 /// majority of a group's voters stays (docs/internals/akka.md). Pure: views and the time go in, and steps come out.

@@ -6,6 +6,11 @@ using KvStore.Engine.Transport;
 
 namespace KvStore.Engine.Membership;
 
+// The membership's system has a proxy that forwards only other members' messages to the store. When a membership ends
+// other than by a leave or a stop, the runtime starts another system with a new uid, and contacts the seeds and former
+// members. Two additions speed up recovery. A downed member is marked as terminated at once, so that its successor can
+// join, and a node does not mark peers unreachable because of its own pause.
+
 /// <summary>
 /// A node whose store and gateway outlive its membership. Akka.NET lets an actor system join a cluster once, so they
 /// live in a local system, and each membership gets a system of its own.

@@ -3,6 +3,21 @@ using KvStore.Loop;
 
 namespace KvStore.Engine.Transport;
 
+// An application may block the .NET thread pool for seconds, so the transport must not depend on it. Much of .NET uses
+// that pool implicitly. Use these replacements:
+// * PolledSockets and PolledStream instead of a socket's asynchronous methods;
+// * a write for each TLS record, with a wait for PolledStream.Drained in between, instead of a large write to
+//   SslStream;
+// * Deadline and ControlLoop.DelayAsync instead of CancelAfter and Task.Delay;
+// * ControlLoop.WaitAsync and NodeThreads.After instead of awaiting a task that another thread completes;
+// * HostNames instead of Dns.
+//
+// SharedProcessTests blocks the pool, and requires three nodes with TLS to commit and to reconnect. Akka.NET itself
+// needs the pool to start and terminate an actor system. It also awaits each new association, which .NET continues on
+// the pool if the association completes just as that wait begins.
+//
+// Without epoll, the store runs on the workers, and this loop waits for all peer sockets with Socket.Select.
+
 /// <summary>
 /// The thread that opens, accepts and closes a node's peer connections, and reads the control connections. It waits for
 /// neither the store nor the .NET thread pool, and exists while any <see cref="RunAsync(Func{Task})"/> runs.

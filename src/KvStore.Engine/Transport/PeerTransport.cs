@@ -4,6 +4,19 @@ using KvStore.Engine.Logging;
 
 namespace KvStore.Engine.Transport;
 
+// Each direction between two nodes has a control connection, a data connection (Wire/Frames.cs) and a lifeline.
+// Messages of links have their own frame, because Akka.Remote's envelopes cost more than a forwarded command. Mutations
+// go through DistributedPubSub, except for large ones. Small mutations within 250 µs share a TCP segment (Cork). They
+// are written to the socket before the client's reply, so the kernel sends them even if the process is killed. A long
+// command can delay them by 200 ms.
+//
+// Akka's writer buffers without limit under backpressure, so this transport applies none. It drops what exceeds its own
+// queue, or fails an association that is still unanswered by then. Replication repairs the gap.
+//
+// Of akka.remote.dot-netty.tcp it reads the addresses, size limits, TLS files and checks, tcp-keepalive, tcp-nodelay,
+// send-buffer-size, receive-buffer-size and connection-timeout. At Akka's default values, the last three leave the
+// buffers to the operating system, and give a call 2 s to connect and 5 s in all.
+
 /// <summary>
 /// The <c>transport-class</c> that replaces DotNetty: TCP with the cluster secret, mutual TLS, a checksum on each frame
 /// and bounded queues. Associations, envelopes and quarantine remain Akka's.

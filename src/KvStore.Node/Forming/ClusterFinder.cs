@@ -7,6 +7,26 @@ using KvStore.Node.Shards;
 
 namespace KvStore.Node.Forming;
 
+// Founding and merging clusters. Akka's first seed founds a cluster when its process starts. FounderElection decides
+// every other case, in both runtimes. A node in no cluster probes its seeds or DNS answer, and its former members,
+// twice a second on the authenticated peer port. It asks each member that answers to admit it, for 2 s or until that
+// member misses a probe. It may found a cluster if it has data and hears most voters of its group. The first seed may
+// also found one if all other seeds answer that they are in none.
+//
+// The election's waits only make a second cluster rare; commits need a majority of the voters in any cluster.
+// SplitHealing merges clusters with the same probes. A node that hears no majority of its group moves at the first
+// answer of a greater cluster (Sides). If both sides have a group's majority, the smaller moves as a whole after they
+// have agreed for 5 s. A node with a quorum follows that move only if the other cluster has just answered it too.
+//
+// OutsideCopies keeps an empty founder from creating a database while a seed that has reported data is outside its
+// cluster. Once another group serves, it waits only for nodes that it has seen in its own group. A founder that has
+// already created a database alone joins seeds that probed it and then formed a majority. A node with a damaged folder
+// moves to any cluster that answers, if either knows the other.
+//
+// With kv.cluster.wait-for-seeds, every seed is assumed to have data until it is heard as a member that is empty or in
+// another group. This delays the database instead of the membership, because Akka's first seed forms a cluster without
+// an election.
+
 /// <summary>
 /// Finds or founds the cluster. A node in no cluster sends a <see cref="Sighting"/> to all its contacts, asks those in
 /// a cluster to admit it, and follows <see cref="FounderElection"/> until one does. Used on the store's turn.

@@ -7,6 +7,18 @@ using KvStore.Serving.Sessions;
 
 namespace KvStore.Node.Gateway;
 
+// The connection's StreamTransport turns a socket, TLS or in-memory pipes into messages. It reads up to 2.25 MiB ahead,
+// and so notices a client that leaves while its command blocks. A batch yields between two commands when its
+// BatchBudget is spent: its replies leave, and the rest waits for a round of the other clients. The behaviours are:
+// * Idle waits for input or a push, and ends after the idle timeout. Subscribed is the same without that timeout.
+// * Draining is the same while the node stops, and ends when the client has been quiet for a moment.
+// * Executing waits for the store to return the batch. Blocked does too, and tells the store if the client leaves.
+// * Sending waits for the client to take the output. It ends after the write timeout, or if too many pushes wait.
+//
+// The store appends published messages to the connection's PushQueue. The first one wakes this actor, which sends them
+// in portions. While the store runs this connection's batch, it interleaves messages with the replies itself. The
+// invalidations of CLIENT TRACKING use the same queue, but never overtake the reply of an earlier read.
+
 /// <summary>
 /// Serves one client: parses its bytes, sends the store a batch of commands, and writes the replies. Only one batch is
 /// in flight, which keeps the replies in order. Input and pushes that arrive meanwhile wait their turn.

@@ -10,6 +10,20 @@ using KvStore.Serving.Views;
 
 namespace KvStore.Serving.Pipeline;
 
+// A read goes to a round of the leader in these cases:
+// * A key may have a later commit (the follower may lack the commits in between).
+// * A key may have a weaker write that no round has confirmed (the round makes it durable).
+// * A key has expired by either node's clock, or has fields with deadlines (the round commits the expiry).
+// * The slot maps differ (the key may have moved).
+// * A collection is read while the leader serves a blocked client, or removes members in slices (reads wait for that).
+// * Fetching and reaching the position takes half the leader timeout (the follower is catching up).
+// * The read depends on more than its keys (TTL, XPENDING, XINFO, scans, SORT_RO, scripts, transactions and commands
+//   without keys).
+// * A write follows in the pipeline, the keys are in another group, or the level is all (a message must travel anyway).
+//
+// The first two cases need no record for each key. An origin stamps in the order of its numbers, so a key is unaffected
+// if its versions are no higher than the clock of the last confirmed mutation.
+
 /// <summary>
 /// Runs linearizable reads on the follower that has received them. They wait for the <see cref="ReadIndex"/>, and go
 /// to a round of the leader only if their answer is not certain here. Used on the store's turn.

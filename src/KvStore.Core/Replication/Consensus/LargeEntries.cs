@@ -2,6 +2,10 @@ using KvStore.Core.Log;
 
 namespace KvStore.Core.Replication.Consensus;
 
+// Above 16 KiB, promises and repeated questions only name an entry by term and number. Above 256 KiB the commit names
+// it too (Decided). The commit still carries the entry if a peer has keyspace notifications on, or if the leader is
+// embedded, since its application may subscribe.
+
 /// <summary>
 /// Carries a large entry over each link once. Only the first <see cref="Accept"/> includes it, if it fits. Other
 /// messages name it, and a receiver that lacks it fetches it from the sender's tail.

@@ -1,5 +1,17 @@
 namespace KvStore.Core.Replication.Lifecycle;
 
+// After a fork, both sides may have committed more. But histories part only at a new term, so replicas that meet also
+// compare the empty entries that began their last 256 terms (TermHistory). Only then do they merge registries and take
+// each other's commits (TermExchange). A sync session passes the donor's list on.
+//
+// A replica that finds a fork answers the peer's statuses with a ForkNotice. The two then exchange no commits, votes or
+// registries until an operator chooses. A replica that the voters forget meanwhile is not told, because it would drop
+// its commits. If the losing side has forgotten a replica of the kept side, it replaces its registry with the kept one,
+// since merging them would discard both sides.
+//
+// A loading replica counts for its donor's side. If that donor is not heard, or a replica is still recovering, one
+// side's registry can reach the other. docs/internals/consensus.md has the other limits of this detection.
+
 /// <summary>
 /// Finds the peers of this database whose data cannot be merged with this replica's, and keeps the two apart. That
 /// happens after a replica has lost data unnoticed, in two ways:

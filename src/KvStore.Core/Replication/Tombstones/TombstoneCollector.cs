@@ -2,6 +2,30 @@ using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Tombstones;
 
+// docs/internals/tombstones.md has the main rules, and defines the registry R, the watermark W and its vector G. These
+// are the special cases:
+// * The registry has at most 1,024 current entries, and the newest forgotten ones fill the remaining room. A replica
+//   that sees a chain of donors leading to no replica that it knows has been away longer than the registry remembers,
+//   and rebuilds. Leaving the cluster does not change the registry.
+// * A replica logs at once that it has begun to rebuild. It serves its old contents, or a partly loaded keyspace, only
+//   if no replica serves, and then founds a new generation. A forgotten replica need not wait for its peers to learn
+//   that it is forgotten, because its successor can register only through a donor that they vouch for.
+// * The origin filter also applies to mutations from live peers.
+// * A session starts only if the last statuses of both sides carried the same R. An answer under another R is requested
+//   again, and the session ends if the donor ceases to be current.
+// * A replica that wants to close an origin requests the sessions that it lacks. It reports a closed mark as durable
+//   only once the claim is on disk.
+// * A loading replica that is ahead of its donor on a closed origin accepted those mutations before the donor knew that
+//   it was registered, and starts over.
+// * A session token names writes beyond a gap by their clock, which a closed mark lacks. A replica that has closed
+//   their origin accepts the token while its issuer is current in R. Tokens omit such a clock once W has passed it, so
+//   W is computed even if there are no tombstones.
+// * Even under kv.log.fsync = never, a replica syncs every ten seconds while it or a peer has tombstones.
+// * If one link is broken, a replica that hears both ends relays their statuses (StatusRelay). These count only for
+//   closing and collection, which tolerate any delay.
+// * A gap of an origin that is only unreachable stays open, since the origin may return. Sessions meanwhile spread the
+//   entries beyond it.
+
 /// <summary>
 /// Tombstones go when every replica that may hold an older value has synced the deletion, and never by age. The
 /// argument stands in docs/internals/tombstones.md; in short:

@@ -11,6 +11,21 @@ using KvStore.Serving.Sessions;
 
 namespace KvStore.Serving.Forwarding.Callee;
 
+// A draft can change state outside the keyspace. Its own commands see the changes at once. For all others:
+// * Changes of indexes, aliases and libraries take effect on each replica that applies the entry, which carries them
+//   (DefinitionRecord). A transaction that changes libraries also waits for DefinitionQuorum, and leaves a receipt
+//   without replies.
+// * Messages and keyspace events are sent when the draft's own leader commits the entry.
+// * SCRIPT FLUSH, and the pinning by SCRIPT LOAD, take effect when the round succeeds. The receipt has no replies, so a
+//   later leader answers TIMEOUT.
+// * Commands that change users or settings run on the client's node, after the commit.
+//
+// A draft that is never committed affects only statistics and caches: its scripts stay compiled, a library's local
+// variables may change, and after a flush the leader builds its indexes again.
+//
+// A blocked command waits in the leader's queues, and is served in the draft that makes its key ready. One from another
+// node is served in the first draft after that node has answered the offer.
+
 /// <summary>
 /// Runs the leader's requests above level leader. All that wait run in one draft, and their replies leave when the
 /// voters have committed it. The next round begins only then. Used on the store's turn.
