@@ -40,7 +40,7 @@ internal static class FunctionTable
             Summary = "A container for function commands",
             Since = "7.0.0",
             Complexity = "Depends on subcommand.",
-            Difference = "Libraries are [cluster-wide](protocol.md#functions).",
+            Difference = "Libraries are [cluster-wide](differences.md#functions).",
             Subcommands = Subcommands(),
         },
     ];

@@ -20,7 +20,7 @@ internal static class ServerTable
             Traits = CommandTraits.IgnoresDatabase | CommandTraits.OnAnyNode | CommandTraits.Status,
             Syntax = "[section [section ...]]",
             Summary = "Get information about the server",
-            Difference = "Omits the fields for the internals of Redis; see [INFO](protocol.md#info).",
+            Difference = "Omits the fields for the internals of Redis; see [INFO](differences.md#info).",
         },
         .. Snapshots(),
         .. Replication(),
