@@ -13,6 +13,8 @@ namespace KvStore.Core.Replication.Returning;
 // 4. The merge decides by the outline, and reads the values of one slice at a time. It waits while its log or its peers
 //    are behind.
 //
+// An outline takes about 200 bytes of memory for each write, besides its name.
+//
 // A value that cannot be read is never left out: the return waits for it, and logs why. A node without a data folder
 // takes the same steps, but all its pages stay in memory.
 
