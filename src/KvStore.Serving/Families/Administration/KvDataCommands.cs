@@ -12,8 +12,9 @@ namespace KvStore.Serving.Families.Administration;
 /// NODES         = array of map: name, address, gateway, state
 /// REPAIR        = OK, or why not
 /// REPAIR STATUS = map: done (boolean), peers (array of map: peer, phase, percent, slots-differing, received, sent,
-/// done)
-/// REPLICAS      = array of map: name, store, start, state, lag, since-ms, votes (boolean)
+///                 done)
+/// REPLICAS      = array of map: name, store, start, state (live, away or forgotten), lag (-1 if unknown), since-ms,
+///                 votes (boolean)
 /// SETTINGS      = array of "name value"
 /// FORGET        = OK, or why not
 /// VOTERS        = array of names; with ADD or REMOVE OK, or why not; with PENDING a sentence, or null

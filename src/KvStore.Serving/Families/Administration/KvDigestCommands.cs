@@ -13,10 +13,12 @@ namespace KvStore.Serving.Families.Administration;
 /// <summary>
 /// KVDATA DIGEST: what two nodes compare to find where they differ, from the whole down to single keys.
 /// <code>
-/// DIGEST = map: name, gateway, ready (boolean), keys, entries, floor, digest (32 hex digits), vector DIGEST PARTITIONS
-/// = array of 64 digests; with the floor they make up the one of the whole DIGEST SLOTS partition = array of 256
-/// digests, of slots 256 × partition and up DIGEST KEYS slot [cursor] = array: next cursor ("0" at the end), array of
-/// array: key, version, kind, hash (16 hex digits)
+/// DIGEST                    = map: name, gateway, ready (boolean), keys, entries (with tombstones),
+///                             floor (the flush version), digest (32 hex digits), vector
+/// DIGEST PARTITIONS         = array of 64 digests; with the floor they make up the one of the whole
+/// DIGEST SLOTS partition    = array of 256 digests, of slots 256 × partition and up
+/// DIGEST KEYS slot [cursor] = array: next cursor ("0" at the end), array of array: key, version,
+///                             kind (value, deleted or expired), hash (16 hex digits)
 /// </code>
 /// A page of keys may be empty before the end, as SCAN's may: the keys of a slot lie among those of its partition. In
 /// the text format each field and each key is a line. With several groups, the map of DIGEST also has group.

@@ -17,7 +17,7 @@ namespace KvStore.Serving.Families.Administration;
 /// KVDATA EXPORT: the live entries by pages, for a backup that cannot be exact (<see cref="KvCopyCommand"/>).
 /// <code>
 /// EXPORT cursor [FORMAT n [RANGE r [DIVISION d]]] = array: next cursor ("0" at the end), records (without origin),
-/// count
+///                                                   count
 /// </code>
 /// An entry that is there from the first page to the last is in one of them at least; one that is written meanwhile
 /// may be in two, the later page with the later value. A page may be empty before the end. FORMAT is that of the file

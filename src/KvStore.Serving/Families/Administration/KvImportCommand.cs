@@ -23,7 +23,8 @@ namespace KvStore.Serving.Families.Administration;
 /// IMPORT name DELETED                           = 1 if deleted, 0 if absent
 /// IMPORT name DELETED NEWER clock incarnation   = likewise, but it keeps what has a later version
 /// IMPORT name MEMBERS ms member value ...       = OK; see <see cref="MemberImport"/>
-/// IMPORT CHECK                                  = map of the node's limits
+/// IMPORT CHECK                                  = map: key-limit, value-limit, request-limit, memory-limit (or the
+///                                                 ceiling), evicts, backup-format, time, values-in-memory
 /// </code>
 /// To a <see cref="StringPart"/> NEWER may also reply -1: the remaining parts of that string must be left out.
 /// CHECK is a form of IMPORT so that it is refused whenever an import would be: by permissions, level or a full disk.

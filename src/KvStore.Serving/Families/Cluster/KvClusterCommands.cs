@@ -11,7 +11,8 @@ namespace KvStore.Serving.Families.Cluster;
 /// since Redis's CLUSTER is about slots and its subcommands have other meanings.
 /// <code>
 /// member = map: name, address, roles (array), status, reachable (boolean), app-version
-/// SHOW   = map: self, leader, members (array of member, with protocol-active and protocol-newest, 0 if unknown)
+/// SHOW   = map: self, leader, members (array of member, with protocol-active and protocol-newest, 0 if unknown,
+///          then health and health-cause)
 /// STATUS = map: the six of member, then leader, members (count), unreachable (count), command-leader
 /// LEADER = the command leader's name, or null during an election; with a name, OK
 /// EVENTS = map: last, events (array of map: number, at-ms, event, address)
