@@ -36,11 +36,8 @@ namespace KvStore.Serving.Messaging;
 /// <param name="maxItemBytes">An item that no message can carry is not shared.</param>
 public sealed class PeerLinks(Func<long> elapsedMs, int updateBytes, int maxItemBytes)
 {
-    /// <summary>
-    /// The longest that a client waits for peers. A peer that has been silent for as long is not waited for at all, so
-    /// a dead one delays clients only once.
-    /// </summary>
-    public const long MaxWaitMs = 1000;
+    /// <summary>The longest wait for a peer that is not healthy. A healthy one gets <see cref="PatienceMs"/>.</summary>
+    public const long GraceMs = 1000;
 
     /// <summary>A peer that is further behind than this starts over with a full copy.</summary>
     public const long MaxQueuedBytes = 16 << 20;
@@ -63,17 +60,17 @@ public sealed class PeerLinks(Func<long> elapsedMs, int updateBytes, int maxItem
     /// <summary>The number of the last change that was announced to any peer.</summary>
     public long LastChange { get; private set; }
 
-    /// <summary>Says which peers publishers should wait for.</summary>
+    /// <summary>Says which peers are worth a long wait.</summary>
     public Func<IncarnationId, bool> IsHealthy { get; set; } = static _ => true;
 
     /// <summary>Says for how long messages to a peer should be in flight at most.</summary>
-    public Func<IncarnationId, long> FlightMsOf { get; set; } = static _ => MaxWaitMs;
+    public Func<IncarnationId, long> FlightMsOf { get; set; } = static _ => GraceMs;
 
     /// <summary>Names a peer in reports.</summary>
     public Func<IncarnationId, string> NameOf { get; set; } = static peer => $"{peer}";
 
-    /// <summary>Publishers go on without a peer that has taken no messages for this long.</summary>
-    public long PatienceMs { get; init; } = 2 * MaxWaitMs;
+    /// <summary>Clients go on without a healthy peer that has not answered for this long.</summary>
+    public long PatienceMs { get; init; } = 2 * GraceMs;
 
     /// <summary>The credit for which publishers wait. It has a part for each link.</summary>
     public BacklogCredit Window { get; } =
@@ -126,8 +123,8 @@ public sealed class PeerLinks(Func<long> elapsedMs, int updateBytes, int maxItem
         Announced?.Invoke();
     }
 
-    /// <summary>A wait that ends when live peers have all changes so far, or after <see cref="MaxWaitMs"/>.</summary>
-    public IAnnouncement AwaitPeers() => new Announcement(this, LastChange, elapsedMs() + MaxWaitMs);
+    /// <summary>A wait that ends when live peers have all changes so far, or their time is up.</summary>
+    public IAnnouncement AwaitPeers() => new Announcement(this, LastChange, elapsedMs());
 
     /// <summary>Takes in a peer's message. Follow with <see cref="Flush"/>.</summary>
     public void Receive(IncarnationId self, SharedUpdate update)
@@ -226,21 +223,24 @@ public sealed class PeerLinks(Func<long> elapsedMs, int updateBytes, int maxItem
         link.Begin(items, oldestChange, nowMs);
     }
 
-    private bool IsWaitOver(long change, long untilMs)
+    private bool IsWaitOver(long change, long sinceMs)
     {
         var nowMs = elapsedMs();
-        if (nowMs >= untilMs)
-            return true;
-        foreach (var link in _links.Values)
+        foreach (var (peer, link) in _links)
         {
-            if (!link.HasAcknowledged(change) && link.SilentMs(nowMs) < MaxWaitMs)
+            // Silence before the change counts too, so a dead peer delays clients only once.
+            var waitedMs = Math.Max(nowMs - sinceMs, link.SilentMs(nowMs));
+            if (!link.HasAcknowledged(change) && IsAwaited(peer, waitedMs))
                 return false;
         }
         return true;
     }
 
-    private sealed class Announcement(PeerLinks links, long change, long untilMs) : IAnnouncement
+    private bool IsAwaited(IncarnationId peer, long waitedMs) =>
+        waitedMs < GraceMs || (waitedMs < PatienceMs && IsHealthy(peer));
+
+    private sealed class Announcement(PeerLinks links, long change, long sinceMs) : IAnnouncement
     {
-        public bool IsOver => links.IsWaitOver(change, untilMs);
+        public bool IsOver => links.IsWaitOver(change, sinceMs);
     }
 }

@@ -57,13 +57,27 @@ public sealed class PeerLinksTests
     }
 
     [Fact]
+    public void A_healthy_peer_is_awaited_for_longer()
+    {
+        _nodes[0].Subscribe("news");
+        var wait = _nodes[0].Links.AwaitPeers();
+        _nodes.Settle(loses: update => update.Receiver == _nodes[2].Id);
+
+        _nodes.Tick(_nodes[0].Links.PatienceMs - 1);
+        wait.IsOver.ShouldBeFalse();
+        _nodes.Tick(1);
+        wait.IsOver.ShouldBeTrue();
+    }
+
+    [Fact]
     public void A_silent_peer_delays_clients_only_once()
     {
         var silent = _nodes[2].Id;
+        _nodes[0].Links.IsHealthy = peer => peer != silent;
         _nodes[0].Subscribe("first");
         var first = _nodes[0].Links.AwaitPeers();
         _nodes.Settle(loses: update => update.Receiver == silent);
-        _nodes.Tick(PeerLinks.MaxWaitMs - 1);
+        _nodes.Tick(PeerLinks.GraceMs - 1);
         first.IsOver.ShouldBeFalse();
         _nodes.Tick(1);
         first.IsOver.ShouldBeTrue();
