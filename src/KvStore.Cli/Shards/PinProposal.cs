@@ -28,7 +28,8 @@ internal sealed class PinProposal(CommandLine line, Terminal terminal)
         terminal.WriteError("warning: these commands use keys of several slots, and would fail with CROSSSLOT:");
         foreach (var crossing in crossings.Items)
         {
-            var example = $"{crossing.Text("command").ToUpperInvariant()} {crossing.Text("key")}".TrimEnd();
+            var key = ControlCharacters.OnOneLine(crossing.Field("key").Bytes.Span);
+            var example = $"{crossing.Text("command").ToUpperInvariant()} {key}".TrimEnd();
             terminal.WriteError($"  {example}, in database {crossing.Number("database")}");
         }
         terminal.WriteError("these pins keep them working:");

@@ -1,6 +1,7 @@
 using System.Text;
 using KvStore.Client;
 using KvStore.Migration.Connections;
+using KvStore.Migration.Errors;
 
 namespace KvStore.Cli.Shards;
 
@@ -10,9 +11,14 @@ internal sealed record PinRule(long Database, byte[] Prefix)
     /// <summary>The command that pins them, quoted for a POSIX shell.</summary>
     public string Command => "kv shards pin"
         + (Database != 0 || Prefix.Length == 0 ? $" --db {Database}" : "")
-        + (Prefix.Length > 0 ? $" '{Text.Replace("'", @"'\''", StringComparison.Ordinal)}'" : "");
+        + (Prefix.Length > 0 ? $" {ShellWord}" : "");
 
-    private string Text => Encoding.UTF8.GetString(Prefix);
+    // A control character needs the shell's other kind of quotes, which has escapes.
+    private string ShellWord => Text == Encoding.UTF8.GetString(Prefix)
+        ? $"'{Text.Replace("'", @"'\''", StringComparison.Ordinal)}'"
+        : $"$'{string.Concat(Prefix.Select(Escaped))}'";
+
+    private string Text => ControlCharacters.OnOneLine(Prefix);
 
     /// <summary>Reads the rule of a pin or a crossing.</summary>
     public static PinRule Read(Reply fields) => new(fields.Number("database"), fields.Field("prefix").Bytes.ToArray());
@@ -23,4 +29,7 @@ internal sealed record PinRule(long Database, byte[] Prefix)
     public override string ToString() => Prefix.Length == 0 ? $"database {Database}"
         : Database == 0 ? $"'{Text}'"
         : $"'{Text}' in database {Database}";
+
+    private static string Escaped(byte value) =>
+        char.IsAsciiLetterOrDigit((char)value) ? $"{(char)value}" : $"\\x{value:x2}";
 }

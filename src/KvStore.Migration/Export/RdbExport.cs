@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using System.Text;
 using KvStore.Client;
 using KvStore.Commands.Views.Modules;
 using KvStore.DataTypes.Json;
@@ -65,7 +64,7 @@ internal sealed class RdbExport(NodeConnection connection, Stream file, RdbOptio
             connection.SendAsync([KeyReader.Ascii("DUMP"), key.Name]),
             connection.SendAsync([KeyReader.Ascii("PEXPIRETIME"), key.Name]));
         return Array.Find(replies, static reply => reply.IsError) is { } error
-            ? throw new FailedException($"the node refused to dump '{Encoding.UTF8.GetString(key.Name)}': {error}")
+            ? throw new FailedException($"the node refused to dump '{ControlCharacters.OnOneLine(key.Name)}': {error}")
             : (key with { ExpiresAtMs = replies[1].Integer }, replies[0]);
     }
 

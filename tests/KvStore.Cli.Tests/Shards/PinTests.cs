@@ -1,4 +1,5 @@
 using KvStore.Cli.Errors;
+using KvStore.Cli.Shards;
 using KvStore.Core.Replication.Context;
 
 namespace KvStore.Cli.Tests.Shards;
@@ -59,6 +60,16 @@ public sealed class PinTests : IDisposable
         (await SucceedAsync("shards")).ShouldMatch(
             @"\n\npin +state +group +keys +memory\n'k1' +pinned +g2 +11 +[1-9]\S*\n"
             + @"database 1 +pinned +g1 +0 +\S+\n'a:' in database 2 +pinned +g2 +0 +\S+\n$");
+    }
+
+    [Fact]
+    public async Task A_line_break_in_a_prefix_is_escaped_in_the_list_and_in_the_command_that_pins_it()
+    {
+        await SucceedAsync("rebalance --yes");
+        await SucceedAsync("shards pin a\nb: --group g2");
+
+        (await SucceedAsync("shards")).ShouldContain(@"'a\x0ab:'  pinned");
+        new PinRule(0, [.. "a\nb:"u8]).Command.ShouldBe(@"kv shards pin $'a\x0ab\x3a'");
     }
 
     [Theory]

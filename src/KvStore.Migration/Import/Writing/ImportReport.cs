@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using KvStore.Migration.Errors;
 using KvStore.Migration.Import.Records;
 
 namespace KvStore.Migration.Import.Writing;
@@ -40,8 +41,8 @@ internal sealed class ImportReport
 
     /// <summary>The start of a key, for a message.</summary>
     public static string Show(ReadOnlySpan<byte> key) => key.Length > MaxShownKeyBytes
-        ? $"'{Encoding.UTF8.GetString(key[..MaxShownKeyBytes])}...'"
-        : $"'{Encoding.UTF8.GetString(key)}'";
+        ? $"'{ControlCharacters.OnOneLine(key[..MaxShownKeyBytes])}...'"
+        : $"'{ControlCharacters.OnOneLine(key)}'";
 
     public void Skip(ReadOnlySpan<byte> key, string reason)
     {
