@@ -13,7 +13,7 @@ step build 20m "build the solution with analyzers"
 # These run in virtual time, so they can use whatever processor time the real nodes leave.
 background_steps=(virtual seeds model liveness)
 # These count or measure what other work would disturb.
-idle_steps=(alone overload indexes budget bench)
+idle_steps=(alone busy overload indexes budget bench)
 # At a low priority, a test host may need more than the default of 90 s to start.
 export VSTEST_CONNECTION_TIMEOUT=600
 
@@ -167,6 +167,22 @@ step_browser() {
 
 step alone 20m "tests that need an idle machine"
 step_alone() { KV_COLD_STARTS=2 tests_of EndToEnd "Category=Alone"; }
+
+step busy 120m "the quick tests, five times in a row beside two busy loops"
+step_busy() {
+  local round status=0 loops=()
+  for round in 1 2; do
+    # The limit ends a loop that outlives a killed step.
+    timeout 120m sh -c 'while :; do :; done' &
+    loops+=($!)
+  done
+  for round in 1 2 3 4 5; do
+    echo "round $round"
+    must_test dotnet test -c Release --no-build || status=1
+  done
+  kill "${loops[@]}"
+  return $status
+}
 
 step overload 90m "light clients are served while heavy ones overload the nodes; needs network namespaces"
 step_overload() { precompile_node && tests/chaos/overload all; }

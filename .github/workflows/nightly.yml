@@ -23,6 +23,22 @@ jobs:
         with:
           name: failures
           path: artifacts/failures
+  busy:
+    runs-on: ubuntu-latest
+    timeout-minutes: 180
+    container:
+      image: node:20-bookworm
+      options: --init
+    steps:
+      - uses: actions/checkout@v5
+      - uses: ./.github/actions/tools
+      - run: .ci/long install build busy
+        timeout-minutes: 160
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: busy-failures
+          path: artifacts/failures
   long:
     runs-on: ubuntu-latest
     timeout-minutes: 360
