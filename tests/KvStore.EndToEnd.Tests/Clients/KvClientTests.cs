@@ -5,17 +5,17 @@ using KvStore.EndToEnd.Tests.Processes;
 namespace KvStore.EndToEnd.Tests.Clients;
 
 /// <summary>The store's own client, on the nodes of one cluster.</summary>
-[Collection(nameof(SharedCluster))]
+[Collection(nameof(DefaultCluster))]
 public sealed partial class KvClientTests : IAsyncLifetime
 {
-    private readonly SharedCluster _cluster;
+    private readonly DefaultCluster _cluster;
 
     private static readonly KvScript Add = new("return redis.call('INCRBY', KEYS[1], ARGV[1])");
 
     private readonly KvClient _one;
     private readonly KvClient _two;
 
-    public KvClientTests(SharedCluster cluster)
+    public KvClientTests(DefaultCluster cluster)
     {
         _cluster = cluster;
         _one = new KvClient(cluster.Endpoints[0]);

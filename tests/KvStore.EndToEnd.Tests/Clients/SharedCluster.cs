@@ -3,8 +3,11 @@ using StackExchange.Redis;
 
 namespace KvStore.EndToEnd.Tests.Clients;
 
-/// <summary>Three nodes for a class or a collection of tests, and a StackExchange.Redis connection to each.</summary>
-public sealed class SharedCluster : IAsyncLifetime
+/// <summary>
+/// Three nodes for a collection of tests, and a StackExchange.Redis connection to each. Their leader timeout is long,
+/// so a pause of a busy machine neither replaces the leader nor ends the wait for a peer.
+/// </summary>
+public class SharedCluster : IAsyncLifetime
 {
     private ClusterUnderTest? _cluster;
     private Balancer? _balancer;
@@ -50,7 +53,7 @@ public sealed class SharedCluster : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _cluster = await ClusterUnderTest.StartSteadyAsync(3);
+        _cluster = await StartAsync();
         _balancer = Balancer.IsWanted ? await Balancer.StartAsync(_cluster.Nodes) : null;
         Endpoints = [.. _cluster.Nodes.Select(n => $"127.0.0.1:{_balancer?.Port ?? n.GatewayPort}")];
         foreach (var endpoint in Endpoints)
@@ -67,6 +70,8 @@ public sealed class SharedCluster : IAsyncLifetime
             await _balancer.DisposeAsync();
         await _cluster!.DisposeAsync();
     }
+
+    private protected virtual Task<ClusterUnderTest> StartAsync() => ClusterUnderTest.StartSteadyAsync(3);
 
     // A node serves before it shares subscribers and scripts with every peer.
     private async Task WaitUntilLinkedAsync()

@@ -4,8 +4,8 @@ using StackExchange.Redis;
 namespace KvStore.EndToEnd.Tests.Clients;
 
 /// <summary>StackExchange.Redis as applications use it, on the nodes of one cluster.</summary>
-[Collection(nameof(SharedCluster))]
-public sealed class StackExchangeRedisTests(SharedCluster cluster)
+[Collection(nameof(DefaultCluster))]
+public sealed class StackExchangeRedisTests(DefaultCluster cluster)
 {
     private IDatabase One => cluster.Databases[0];
 

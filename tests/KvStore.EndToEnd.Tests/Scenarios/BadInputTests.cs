@@ -6,8 +6,8 @@ using KvStore.EndToEnd.Tests.Processes;
 
 namespace KvStore.EndToEnd.Tests.Scenarios;
 
-[Collection(nameof(SharedCluster))]
-public sealed class BadInputTests(SharedCluster shared)
+[Collection(nameof(DefaultCluster))]
+public sealed class BadInputTests(DefaultCluster shared)
 {
     private NodeUnderTest Node => shared.Nodes[0];
 

@@ -4,8 +4,8 @@ using KvStore.EndToEnd.Tests.Processes;
 namespace KvStore.EndToEnd.Tests.Scenarios;
 
 /// <summary>What the five teaching projects showed that they could do, each against real processes.</summary>
-[Collection(nameof(SharedCluster))]
-public sealed class SeedProjectTests(SharedCluster shared)
+[Collection(nameof(DefaultCluster))]
+public sealed class SeedProjectTests(DefaultCluster shared)
 {
     private IReadOnlyList<NodeUnderTest> Nodes => shared.Nodes;
 

@@ -38,19 +38,22 @@ public sealed class FailedSnapshotSpecs(JournalCluster shared)
     [Fact]
     public async Task A_save_that_has_replaced_the_snapshot_and_then_timed_out_is_kept()
     {
-        var isSilent = false;
+        // The first attempt is made here, since on a busy machine none may arrive within the short timeout below.
+        using var kit = new JournalKit(_kv, "timed-out:");
+        await kit.SaveAsync("a", 100, "good");
+        await kit.AskSnapshotsAsync<SaveSnapshotSuccess>(SaveAgain("replaced"));
         // The reply of the save is lost, each time that it is repeated.
         var isSave = false;
         await using var lossy = LossyStream.CreateClient(
             shared.Cluster.ConnectionString,
-            () => Volatile.Read(ref isSilent) && Volatile.Read(ref isSave),
+            () => Volatile.Read(ref isSave),
             bytes => Volatile.Write(ref isSave, bytes.AsSpan().IndexOf("replaced"u8) >= 0));
-        using var kit = new JournalKit(lossy, "timed-out:", snapshots: "circuit-breaker.call-timeout = 4s");
-        await kit.SaveAsync("a", 100, "good");
-        Volatile.Write(ref isSilent, true);
+        using var impatient = new JournalKit(lossy, "timed-out:", snapshots: "circuit-breaker.call-timeout = 1s");
 
-        await kit.AskSnapshotsAsync<SaveSnapshotFailure>(SaveAgain("replaced"));
+        await impatient.AskSnapshotsAsync<SaveSnapshotFailure>(SaveAgain("replaced"));
 
+        // This follows Akka's clean-up of the failed save, whether or not it ends in time.
+        await impatient.AskSnapshotsAsync<object>(new LoadSnapshot("a", SnapshotSelectionCriteria.Latest, 100));
         (await kit.LoadAsync("a")).ShouldBe("replaced");
     }
 
