@@ -46,6 +46,7 @@ internal sealed partial class GuideCluster : ProductProcess
             WorkingDirectory = Path.GetDirectoryName(file),
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
+            UseShellExecute = false,
             Environment = { ["TERM"] = "dumb", ["no_proxy"] = "*" },
         })!;
         try

@@ -1,5 +1,3 @@
-using KvStore.EndToEnd.Tests.Processes;
-
 namespace KvStore.EndToEnd.Tests.Documentation;
 
 /// <summary>
