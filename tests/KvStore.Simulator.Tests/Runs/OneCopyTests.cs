@@ -32,6 +32,8 @@ public sealed class OneCopyTests : IDisposable
     [InlineData("CONSISTENCY one", "SET n 2")]
     public void Every_kind_of_write_waits_for_a_peer(params string[] commands)
     {
+        // A new script would also wait for the other follower.
+        _stage.Ask(_leader, "SCRIPT LOAD return(redis.call('INCR','n'))");
         Mute(_leader);
         var replies = _stage.Send(_leader, commands);
         _stage.Run(seconds: 0.5);
