@@ -154,6 +154,9 @@ public sealed class PeerHealth
     /// <summary>False while it lags after an outage or losses. Another leader may have a better link.</summary>
     internal bool IsReliable => !Lags || CleanMs >= Times.ProbationMs;
 
+    /// <summary>True if it has answered, and lost no report, for the leader timeout.</summary>
+    internal bool IsSteady => CleanMs >= Times.TimeoutMs;
+
     /// <summary>The time since it last failed to answer, or one of its reports was lost.</summary>
     internal long CleanMs => Math.Min(UpMs, _context.RunningMs - _lostMs ?? long.MaxValue);
 

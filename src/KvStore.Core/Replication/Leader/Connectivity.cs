@@ -37,9 +37,11 @@ internal sealed class Connectivity(ReplicaContext context, Peers peers)
     {
         var voters = _health.All.Where(node => node.Report is not null && _health.Votes(node.Node))
             .Select(static node => node.Node).ToArray();
+        // A follower does not count a link that has just failed, so such a link must not complete a majority either.
+        var linked = Array.FindAll(voters, voter => _health.Of(voter).IsSteady);
         // Exact for up to five voters. With more, it may also hold where the voters are only nearly all connected.
         var isInCore = _health.AreMajority(
-            voters.Where(voter => 1 + voters.Count(_health.Of(voter).Report!.Voters.Contains) >= _health.Needed));
+            linked.Where(voter => 1 + linked.Count(_health.Of(voter).Report!.Voters.Contains) >= _health.Needed));
         var coverage = default(Coverage).With(_health.Votes(Self), isInCore, isReliable: true);
         foreach (var node in _health.All.Where(IsCovered))
             coverage = coverage.With(
@@ -52,7 +54,7 @@ internal sealed class Connectivity(ReplicaContext context, Peers peers)
     // only the leader counts a node that has just returned, lost a report or stopped.
     private bool IsCovered(PeerHealth node) =>
         node.Trips is { IsConfirmed: true } && context.Leader.Leader is var leader
-        && (leader == Self || leader == node.Node || node.CleanMs >= context.Times.TimeoutMs);
+        && (leader == Self || leader == node.Node || node.IsSteady);
 
     private bool Follows(Peer peer) =>
         context.Leader is { Term: > 0 } own && own.Leader == Self

@@ -33,7 +33,8 @@ namespace KvStore.Core.Replication.Leader;
 // travels only from the leader to its successor, so a second election follows if that link drops it. And a link that
 // has just returned looks like one that flaps, so a leader that misses a returning node may keep its rank until that
 // node's probation ends. The role can also move twice in each cycle of a flapping link: to the healthy node that
-// reaches one more voter through it, and back when the link fails.
+// reaches one more voter through it, and back when the link fails. Several such links add up. A hold-down after each
+// move would prevent that, but would also delay the moves that a healthy majority is waiting for.
 
 /// <summary>Elects the leader without a quorum. Each replica's view travels in its statuses.</summary>
 internal sealed class Elector(

@@ -12,6 +12,19 @@ public sealed class RandomLinkFaultTests
         RunRandom(nodes: 5, seed: 311).ShouldBeNull();
 
     [Theory]
+    [InlineData(253)]
+    [InlineData(983)]
+    public void A_majority_that_needs_a_lossy_link_does_not_keep_the_leader_from_a_healthy_one(int seed) =>
+        RunRandom(nodes: 5, seed).ShouldBeNull();
+
+    [Theory]
+    [InlineData(357)]
+    [InlineData(627)]
+    [InlineData(909)]
+    public void Several_flapping_links_do_not_keep_the_role_moving(int seed) =>
+        RunRandom(nodes: 5, seed).ShouldBeNull();
+
+    [Theory]
     [InlineData(3, 4)]
     [InlineData(5, 5)]
     [Trait("Category", "Gate")]
