@@ -80,6 +80,8 @@ public sealed class Disks
     {
         ArgumentNullException.ThrowIfNull(reading);
         var (hasSynced, before) = (_timer.Note(reading), Own);
+        if (reading.BlockedTotalMs > 0)
+            ExcusePeers();
         Own = Judge(reading);
         IsAvoided = Own.IsFault && !IsMoving && Candidates.Any();
         var isCompared = Own.Condition != DiskCondition.Quick || _peers.Any(static p => p.Disk?.AsksPeers == true);
@@ -93,11 +95,22 @@ public sealed class Disks
         // Only a sync shows that a disk is quick.
         var hasNews = Own.Condition != DiskCondition.Quick || (isCompared && hasSynced);
         var hasChanged = (Own.Condition, Own.IsStuck) != (before.Condition, before.IsStuck);
-        if ((hasChanged || (hasNews && _context.RunningMs >= _nextReportMs)) && _context.ActiveProtocol >= Own.SinceProtocol)
+        // Peers expect reports in real time, however long the disk has blocked this store.
+        var isDue = hasChanged || (hasNews && _context.ElapsedMs >= _nextReportMs);
+        if (isDue && _context.ActiveProtocol >= Own.SinceProtocol)
         {
-            _nextReportMs = _context.RunningMs + IntervalMs;
+            _nextReportMs = _context.ElapsedMs + IntervalMs;
             _context.Outbox.BroadcastAtOnce(Own);
         }
+    }
+
+    // Signs of life queue up behind messages whose writes block the store. If none was read, no peer is to blame.
+    private void ExcusePeers()
+    {
+        if (_peers.Any(peer => peer.SilentMs <= _context.TickMs))
+            return;
+        foreach (var peer in _peers.Where(static peer => peer.IsPresent))
+            peer.ExcuseSilence(_context.TickMs);
     }
 
     private DiskReport Judge(DiskReading reading)

@@ -207,6 +207,8 @@ public sealed class PeerHealth
             OnLongTurn();
     }
 
+    internal void ExcuseSilence(long ms) => (_heardMs, _contactMs) = (_heardMs + ms, _contactMs + ms);
+
     internal void OnLongTurn() => _busyMs = _longTurnMs = _context.RunningMs;
 
     internal void OnStopped() => _hasStopped = true;

@@ -75,6 +75,24 @@ public sealed class DiskComparisonTests : IDisposable
         Own.Condition.ShouldBe(expected);
     }
 
+    [Theory]
+    [InlineData(false, "n2 n3")]
+    [InlineData(true, "n2")]
+    public void A_store_that_its_disk_blocks_blames_a_silent_peer_only_if_it_hears_another(bool hears, string present)
+    {
+        var (blocked, other) = (_cluster.Replicas[0], _cluster.Replicas[1]);
+        var reading = new DiskReading(Syncs: 0, IsSyncing: false) { BlockedMs = 700, BlockedTotalMs = 700 };
+        Run(3_000, 1_000, Quick);
+        _cluster.Loses = (from, to, _) => to == blocked.Incarnation && !(hears && from == other.Incarnation);
+
+        for (var tick = 0; tick < 150; tick++, _cluster.Run(100))
+            _cluster.Turn(blocked, r => r.Disks.Observe(reading));
+
+        blocked.Health.All.Where(static peer => peer.IsPresent).Select(static peer => peer.Name).Order()
+            .ShouldBe(present.Split(' '));
+        Own.Condition.ShouldBe(DiskCondition.Lagging);
+    }
+
     [Fact]
     public void A_pause_of_the_process_is_not_blamed_on_the_disk()
     {
