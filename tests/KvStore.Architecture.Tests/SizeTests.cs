@@ -7,6 +7,9 @@ public sealed partial class SizeTests
 {
     private const int MaxColumns = 120;
 
+    /// <summary>To add to a full manual, cut something, or move a mechanism to the head of its file.</summary>
+    private const int MaxManualWords = 65_000;
+
     /// <summary>A literal of this length is not counted: a message in one piece can be searched for.</summary>
     private const int LongLiteralColumns = 30;
 
@@ -78,6 +81,12 @@ public sealed partial class SizeTests
             select $"{page}:{line.Number}";
         offenders.ShouldBeEmpty();
     }
+
+    [Fact]
+    public void The_manual_has_at_most_65000_words() =>
+        Directory.GetFiles(Path.Combine(Repository.Root, "docs"), "*.md", SearchOption.AllDirectories)
+            .Sum(static page => File.ReadAllText(page).Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries).Length)
+            .ShouldBeInRange(1, MaxManualWords);
 
     /// <summary>Skips the text between fences, which cannot be wrapped.</summary>
     private static IEnumerable<(int Number, string Text)> LongLines(string file, string fence)

@@ -33,7 +33,8 @@ namespace KvStore.Core.Replication.Health;
 //
 // Disks. Each replica compares its own sync times with its peers' by the same factor of four (Disks). A read of a cold
 // value that has taken T counts like a sync of that length. Shorter reads do not count, because reads queue under load.
-// A read that blocks the store counts like a write.
+// A read that blocks the store counts like a write. While its disk blocks it and it hears nobody, a replica blames no
+// peer for the silence.
 //
 // Hysteresis. A leaky bucket damps the verdict. It is filled by T of slowness or pauses, by two lost reports, or by one
 // outage or overdue round trip. The peer lags until the bucket is empty again, which takes the probation of 5 T. Each
