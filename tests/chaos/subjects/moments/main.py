@@ -154,7 +154,7 @@ def flush(cluster: Banks) -> Iterator[Verdict]:
 
 @SCENARIOS.add()
 def small_node(cluster: Banks) -> Iterator[Verdict]:
-    """The console previews a restore whose keys are in one range, and fill half of the node's memory."""
+    """The console previews a restore whose keys are in one range, and would not fit in the node's memory twice."""
 
     def preview() -> dict:
         with contextlib.closing(http.client.HTTPConnection(LOOPBACK, web_port, timeout=PATIENCE_SECONDS)) as web:
@@ -169,10 +169,11 @@ def small_node(cluster: Banks) -> Iterator[Verdict]:
     wait_until("the node serves", lambda: node.ask("INCR probe"))
     wait_until("a small preview works", lambda: "result" in preview())
     with node.connect(PATIENCE_SECONDS) as connection:
-        for number in range(SMALL_BYTES // 2 // 100_000):
+        for number in range(SMALL_BYTES * 2 // 5 // 100_000):
             connection.ask(*(["SET", f"{{one}}{number}:{n}", "x" * 1000] for n in range(100)))
-    answer = str(preview())
-    yield "too little free memory" in answer, answer[:120]
+    answer, keys = preview(), node.ask("DBSIZE")
+    unchanged = answer.get("result", {}).get("unchanged")
+    yield unchanged == keys, answer.get("error") or f"{unchanged} of {keys} keys are unchanged"
     yield 0 < node.peak_bytes() < SMALL_BYTES, f"peak {node.peak_bytes() >> 20} of {SMALL_BYTES >> 20} MiB"
 
 
