@@ -187,11 +187,29 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} answered commands with an internal error (a bug)."
       - alert: KvStoreDataNearLimit
-        expr: kvstore_data_size_bytes > 0.9 * kvstore_data_limit_bytes and kvstore_data_limit_bytes > 0
+        # A cache that evicts at its configured limit is meant to be full.
+        expr: >
+          (kvstore_capacity_used_bytes > 0.9 * kvstore_capacity_bytes and kvstore_capacity_bytes > 0)
+          * on (job, instance) group_left (bound, kv_node) kvstore_capacity_info
+          unless on (job, instance)
+          (kvstore_capacity_info{bound="limit"} and on (job, instance) kvstore_capacity_evicts == 1)
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The data of {{ $labels.instance }} uses more than 90 % of kv.limits.memory."
+          summary: >-
+            The data of {{ $labels.instance }} uses more than 90 % of its capacity, which the {{ $labels.bound }}
+            of {{ $labels.kv_node }} sets.
+      - alert: KvStoreFull
+        # Between refused writes, expiry and deletions may take the data just below its bound.
+        expr: >
+          kvstore_capacity_info and on (job, instance)
+          (kvstore_capacity_full == 1 or increase(kvstore_capacity_refusals_total[1m]) > 0)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            Writes at {{ $labels.instance }} get OOM, because the data has reached what the {{ $labels.bound }}
+            of {{ $labels.kv_node }} allows.
       - alert: KvStoreClientsNearLimit
         expr: kvstore_clients > 0.9 * kvstore_clients_limit
         for: 5m
@@ -208,7 +226,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "The disk of {{ $labels.instance }} is full, hangs, or is much slower than its peers'."
+          summary: "The disk of {{ $labels.instance }} lacks room, hangs, or is much slower than its peers'."
       - alert: KvStorePeerLagging
         expr: count by (job, peer) (kvstore_peer_health{state="lagging", cause!="disk"}) > 1
         for: 1m

@@ -26,7 +26,8 @@ internal static class SettingsReport
             foreach (var line in Lines(arguments, environment, showsDefaults: Console.IsOutputRedirected))
                 await Console.Out.WriteLineAsync(line);
             var config = ConfigurationFactory.ParseString(HostConfiguration.Load(arguments, environment, out var own));
-            foreach (var warning in own.Warnings.Concat(NodeConfiguration.Warnings(config)))
+            var ofCapacity = CapacityCheck.Warnings(config);
+            foreach (var warning in own.Warnings.Concat(NodeConfiguration.Warnings(config)).Concat(ofCapacity))
                 await Console.Error.WriteLineAsync("warning: " + warning);
             return ExitCodes.Ok;
         }

@@ -153,5 +153,5 @@ internal static class Errors
 
     /// <summary>The error for a write for which no room could be made, in memory or on the disk.</summary>
     public static string NoRoom(ref readonly CommandContext context) =>
-        context.Host.Replica.Data.Writes.DiskRefusal ?? OutOfMemory;
+        context.Host.Replica.Data.Writes.Refuse() ?? OutOfMemory;
 }

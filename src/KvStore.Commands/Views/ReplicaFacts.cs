@@ -39,7 +39,7 @@ internal readonly struct ReplicaFacts(Replica replica)
         var writes = replica.Data.Writes;
         if (writes.DiskRefusal is null)
             return replica.Data.MemoryBytes > MemoryLimitBytes + bytes;
-        return writes.Disk.Own.Refusal is not null || writes.Disk.DataBytes > writes.Disk.Bytes + bytes;
+        return writes.Disk.Own.Refusal is not null || writes.Disk.DataBytes - bytes > writes.DiskLevelBytes;
     }
 
     /// <summary>Whether this group serves both keys, and no move can part them: they share a slot or pins.</summary>

@@ -101,6 +101,9 @@ public sealed partial class Replica : IDisposable
     /// <summary>Writes the keyspace.</summary>
     public ClientWrites Writes => Data.Writes;
 
+    /// <summary>The bounds of the data.</summary>
+    public Capacity Capacity => _contents.Capacity;
+
     /// <summary>The values that are only on disk.</summary>
     public ColdTier Cold { get; }
 
@@ -224,7 +227,7 @@ public sealed partial class Replica : IDisposable
         OnTimeChanged();
         _contents.Expiry.LogStep();
         Health.Tick(Quorum.Electorate.Voters, Quorum.Electorate.Size);
-        _contents.Ceiling.Tick(Health);
+        _contents.Capacity.Tick(Health, _peers.Registry);
         Writes.Account.Tick(Health);
         Data.Writes.NoteLimits();
         // First, so that no status repeats a claim from before a pause.

@@ -22,6 +22,7 @@ internal sealed class NodeInstruments : IDisposable
         OfCommands();
         OfClients();
         OfData();
+        OfCapacity();
         OfColdValues();
         OfLog();
         OfReplication();
@@ -109,6 +110,19 @@ internal sealed class NodeInstruments : IDisposable
         Gauge("search.size", "Memory of the indexes; it counts towards the limit.", static s => s.Search.Bytes, "By");
         Gauge("search.backlog", "Keys that the indexes have yet to read.", static s => s.Search.Backlog);
         Gauge("search.failures", "Values that the current indexes could not index.", static s => s.Search.Failures);
+    }
+
+    private void OfCapacity()
+    {
+        Gauges("capacity.info", "Always 1; the labels give the tightest bound (limit, memory, disk) and its node.",
+            static s => [new(1, new("bound", s.Upkeep.Capacity.Name), new("kv_node", s.Upkeep.Capacity.Node))]);
+        Gauge("capacity", "Size that the data may reach at that bound; 0 for none.", static s =>
+            s.Upkeep.Capacity.Bytes, "By");
+        Gauge("capacity.used", "Size of the data as that bound counts it.", static s =>
+            s.Upkeep.Capacity.UsedBytes, "By");
+        Gauge("capacity.evicts", "1 if writes at that bound evict keys.", static s => s.Upkeep.Capacity.Evicts ? 1 : 0);
+        Gauge("capacity.full", "1 while writes that add data get OOM.", static s => s.Upkeep.Capacity.IsFull ? 1 : 0);
+        Counter("capacity.refusals", "Writes that got OOM at a bound.", static s => s.Upkeep.CapacityRefusals);
     }
 
     private void OfColdValues()

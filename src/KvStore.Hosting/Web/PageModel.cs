@@ -1,4 +1,5 @@
 using KvStore.Commands.Views.Statistics;
+using KvStore.Core.Replication.Entries;
 using KvStore.Node.Observation;
 using KvStore.Serving.Views.Statistics;
 
@@ -44,6 +45,9 @@ internal sealed record PageModel(
     /// <summary>The newest protocol version of this build.</summary>
     public int ProtocolNewest { get; private init; }
 
+    /// <summary>The tightest bound of the data.</summary>
+    public CapacityLine Capacity { get; private init; } = CapacityLine.Of(Bound.None);
+
     /// <summary>The node's group.</summary>
     public string Group { get; private init; } = "";
 
@@ -77,6 +81,7 @@ internal sealed record PageModel(
     {
         ProtocolActive = status.Protocol.Active,
         ProtocolNewest = status.Protocol.Newest,
+        Capacity = CapacityLine.Of(status.Upkeep.Capacity),
         Group = status.Shards?.Group ?? "",
         Groups = GroupLine.Of(status.Shards),
     };
@@ -105,4 +110,10 @@ internal sealed record CommandLine(
             command.Microseconds / command.Calls,
             LatencyHistogram.BoundNanoseconds(bucket) / 1000.0);
     }
+}
+
+/// <summary>A bound of the data, with the fields of <c>capacity_*</c> in INFO.</summary>
+internal sealed record CapacityLine(long Bytes, long UsedBytes, string Bound, string Node)
+{
+    public static CapacityLine Of(Bound bound) => new(bound.Bytes, bound.UsedBytes, bound.Name, bound.Node);
 }

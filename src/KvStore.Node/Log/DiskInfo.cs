@@ -47,9 +47,9 @@ internal static class DiskInfo
         info.Field("snapshot_last_bytes", writer.Counters.LastSnapshotBytes);
     }
 
-    public static void AppendCeiling(InfoText info, DiskCeiling ceiling)
+    public static void AppendCeiling(InfoText info, Bound ceiling)
     {
-        info.Field("disk_data_bytes", ceiling.DataBytes);
+        info.Field("disk_data_bytes", ceiling.UsedBytes);
         info.Field("disk_ceiling_bytes", ceiling.Bytes);
         info.Field("disk_ceiling_node", ceiling.Node);
     }

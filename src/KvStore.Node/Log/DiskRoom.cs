@@ -1,22 +1,22 @@
 using KvStore.Core.Log;
 using KvStore.Core.Replication;
-using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Entries;
 
 namespace KvStore.Node.Log;
 
 // Three rules divide the free space and the node's own files:
-// 1. The data stays within a third, or within a quarter if a return to the peers may have to copy it. Above this
-//    DiskCeiling, which the replicas exchange, writes evict keys or are refused, as for memory. SnapshotSize estimates
-//    the data. Tombstones cause no eviction, but writers wait while they exceed the ceiling by an eighth.
+// 1. The data stays within a third, or within a quarter if a return to the peers may have to copy it (DiskCeiling).
+//    SnapshotSize estimates the data. Tombstones cause no eviction, but writers wait while they exceed the ceiling by
+//    an eighth.
 // 2. The log leaves the next snapshot its space, and a quarter more. When it reaches that space, a snapshot starts and
 //    writers wait. They may log one byte for every four that the snapshot writes. A load and a return wait too.
 // 3. No segment is created in that space. The rest of the current segment is then the reserve, which only writes that
 //    add no data may use.
 //
-// A disk is too full if no snapshot fits even at the ceiling. That is a fault of one node: it restricts no peer, and
-// evicts only if half of the ceiling would fit. Its reserve may grow by a quarter of the free space, plus what
-// deletions have freed. The last 64 KiB are kept for FLUSHALL and its snapshot. A start without room for a segment
-// creates an empty one, and frees the unused end of the last.
+// A disk is too full if no snapshot fits, even after the evictions that writes have made due. Its node then refuses
+// writes that add data. Its reserve may grow by a quarter of the free space, plus what deletions have freed. The last
+// 64 KiB are kept for FLUSHALL and its snapshot. A start without room for a segment creates an empty one, and frees the
+// unused end of the last.
 
 /// <summary>
 /// Divides the disk into equal parts for the last snapshot, the log and the next snapshot. One is the data's ceiling.
@@ -24,14 +24,6 @@ namespace KvStore.Node.Log;
 /// </summary>
 internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWriter log, SnapshotWriter snapshot)
 {
-    private const int PartsAlone = 3;
-
-    /// <summary>One more for the copy that a node makes of its own writes when it returns to its peers.</summary>
-    private const int PartsWithPeers = PartsAlone + 1;
-
-    /// <summary>Two small segments, and the writes in flight.</summary>
-    private const long SpareBytes = 4 << 20;
-
     /// <summary>A snapshot has this much beside the entries, such as users and the registry.</summary>
     private const long TrailerBytes = 16 * 1024;
 
@@ -56,7 +48,7 @@ internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWr
     // The estimates of the running or last snapshot, and of the published one.
     private long _begunBytes;
     private long _publishedBytes = long.MaxValue;
-    private long? _tooFullSinceMs;
+    private bool _isTooFull;
     private long _freeingUntilMs;
 
     /// <summary>True if the next snapshot fits in the free space.</summary>
@@ -74,11 +66,8 @@ internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWr
     /// <summary>The error for writes that add data, while the disk is too full for a snapshot; else null.</summary>
     public string? Refusal { get; private set; }
 
-    private int Parts => replica.Status.Registry.Entries.Count > 1 ? PartsWithPeers : PartsAlone;
-
-    private long CeilingBytes => Math.Max(_capacity.Last, _capacity.Current) is var bytes and not long.MaxValue
-        ? (bytes - Math.Min(SpareBytes, bytes / 2)) / Parts
-        : 0;
+    private long SizeBytes =>
+        Math.Max(_capacity.Last, _capacity.Current) is var bytes and not long.MaxValue ? bytes : 0;
 
     private long NextSnapshotBytes => replica.Data.Writes.Disk.SnapshotBytes + replica.Returns.HeldBytes;
 
@@ -117,10 +106,7 @@ internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWr
         if (isSettled)
             NoteCapacity(free);
         if (isSettled && !snapshot.IsActive)
-        {
-            var isTooFull = free < Math.Min(dataBytes, CeilingBytes) + TrailerBytes;
-            _tooFullSinceMs = isTooFull ? _tooFullSinceMs ?? replica.ElapsedMs : null;
-        }
+            _isTooFull = free < Math.Min(dataBytes, replica.Writes.DiskLevelBytes) + TrailerBytes;
 
         var roomBytes = LogRoomBytes(free, leftBytes);
         var isShort = log.Shortage is not null || log.IsBlocked;
@@ -158,7 +144,7 @@ internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWr
         _measuredLogBytes = log.Counters.BytesWritten;
         return free == long.MaxValue
             ? free
-            : free + log.UnusedBytes - leftBytes - (leftBytes / 4) - Math.Max(SpareBytes, _burstBytes);
+            : free + log.UnusedBytes - leftBytes - (leftBytes / 4) - Math.Max(DiskCeiling.SpareBytes, _burstBytes);
     }
 
     // If the estimate was too low for the last snapshot, it is for the next one too.
@@ -166,23 +152,26 @@ internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWr
         log.SealedBytes + Math.Min(snapshot.PublishedBytes, _publishedBytes) - dataBytes
             >= Math.Max(LeastGainBytes, dataBytes / 8);
 
-    // Above the ceiling the eviction policy decides, unless no eviction would let a snapshot fit.
+    private bool IsStuck()
+    {
+        var hasShortage = log.Shortage is not null;
+        if (snapshot.IsActive || Fits)
+            return hasShortage;
+        // The eviction policy decides about the last write's excess, without which a snapshot would fit.
+        if (!_isTooFull)
+            return false;
+        return hasShortage || replica.Capacity.Disk.DataBytes > replica.Capacity.Disk.OwnBytes;
+    }
+
     private void Report(long free, long leftBytes, bool isFreeing)
     {
-        var (writes, ceiling, isTooFull) = (replica.Data.Writes, CeilingBytes, _tooFullSinceMs is not null);
-        // A cache that has lost space for good gives up to half of its keys, so that a snapshot fits again.
-        if (replica.ElapsedMs - _tooFullSinceMs >= WindowMs && free > (ceiling / 2) + LeastGainBytes
-            && replica.Status.MemoryLimit.Eviction != EvictionPolicy.NoEviction)
-            (ceiling, isTooFull) = (free - (free / 8), false);
-        var isAbove = ceiling > 0 && writes.Disk.DataBytes > ceiling;
-        var isStuck = isAbove && !snapshot.IsActive ? isTooFull : log.Shortage is not null;
+        var isStuck = IsStuck();
         Refusal = isStuck && !isFreeing
             ? $"MISCONF the log can't be written: {log.Shortage ?? "the disk is too full for the next snapshot"}. "
                 + $"Writes that add data are refused until there is space in {folder}. Free some, or delete keys."
             : null;
-        writes.ObserveDisk(new(ceiling)
+        replica.Writes.ObserveDisk(new(SizeBytes)
         {
-            IsTooFull = isTooFull,
             AwaitsSnapshot = isStuck && isFreeing,
             HoldsWriters = HoldsWriters,
             Refusal = Refusal,

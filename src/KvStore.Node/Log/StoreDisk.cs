@@ -249,7 +249,7 @@ internal sealed partial class StoreDisk : IStoreLog
         if (Log.Writer is { } writer)
             DiskInfo.AppendLog(info, writer, _snapshots!);
         info.Field("replies_held", repliesHeld);
-        DiskInfo.AppendCeiling(info, _replica.Data.Writes.Disk);
+        DiskInfo.AppendCeiling(info, _replica.Capacity.OfDisk);
         _scrub?.AppendInfo(info);
         info.Field("history_enabled", _history is { Refusal: null } ? 1 : 0);
         info.Field("history_bytes", _retention?.Bytes ?? 0);

@@ -182,6 +182,7 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
             BlockedMs = longestMs,
             BlockedTotalMs = slowTotalMs,
             IsFull = writer.IsBlocked || Room?.Refusal is not null,
+            IsShort = replica.Capacity.Disk.HasLostRoom,
             HasUnwritten = HasBuffered,
         };
     }

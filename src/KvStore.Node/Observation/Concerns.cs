@@ -154,7 +154,7 @@ public static class Concerns
 
     private static IEnumerable<Concern> OfLimits(NodeStatus status)
     {
-        var (data, clients) = (status.Data, status.Clients);
+        var clients = status.Clients;
         if (status.Log.Scrub is { IsDamaged: true } scrub)
             yield return new("disk", $"a data file is damaged ({scrub.LastDamage})",
                 "keep this node running, with free disk space, until its new snapshot has replaced the file");
@@ -165,25 +165,8 @@ public static class Concerns
         if (status is { SnapshotFailure: { } failure, Data.Cold.Damaged: 0 })
             yield return new("disk", $"the last snapshot failed, and the log grows until one succeeds: {failure}",
                 "resolve that, and run BGSAVE", "snapshot");
-        if (MachineMemory.Check(data.LimitBytes, status.Upkeep.MachineMemoryBytes) is { } excess)
-            yield return excess;
-        if (status.Upkeep.CeilingBytes is > 0 and var ceiling && data.Bytes > ceiling * Near)
-            yield return new("memory",
-                $"the data uses {data.Bytes >> 20} MiB, and writes fail with OOM above the {ceiling >> 20} MiB "
-                    + $"that {status.Upkeep.CeilingNode} has room for",
-                "delete keys, or restart that node with more memory"
-                    + (data.Cold.LimitBytes > 0 ? " or a lower kv.limits.values-in-memory" : ""),
-                "keys");
-        else if (data.LimitBytes == 0)
-            yield return new("memory", "no memory limit is set, so the data can fill the machine",
-                "set kv.limits.memory to a third of the RAM, or half on a single node") { IsAdvice = true };
-        else if (data.Bytes + status.Search.Bytes is var used && used > data.LimitBytes * Near)
-            yield return new("memory", $"the data uses {100 * used / data.LimitBytes} % of kv.limits.memory",
-                MemoryRemedy(status), "keys")
-            {
-                // A cache is meant to be full.
-                IsAdvice = status.Upkeep.EvictsAnyKey,
-            };
+        foreach (var concern in CapacityConcerns.All(status))
+            yield return concern;
         if (clients.Connected > clients.Limit * Near)
             yield return new("clients",
                 $"{clients.Connected} clients are connected; kv.gateway.max-clients is {clients.Limit}",
@@ -191,14 +174,6 @@ public static class Concerns
         foreach (var slowed in status.Slowed.Where(static figure => figure.Count > 0))
             yield return slowed.ToConcern();
     }
-
-    private static string MemoryRemedy(NodeStatus status) =>
-        status.Data.Tombstones > status.Data.Keys
-        && status.Upkeep.Disks.FirstOrDefault(static d => d.IsFault) is { } disk
-            ? $"repair the disk of {disk.Node}, since {status.Data.Tombstones} tombstones are kept until it has synced"
-            : status.Data.Cold.LimitBytes > 0
-                ? "raise it with CONFIG SET maxmemory, lower kv.limits.values-in-memory, or delete keys"
-                : "raise it with CONFIG SET maxmemory, or delete keys";
 
     private static IEnumerable<Concern> OfGroups(ShardStatus shards)
     {

@@ -1,4 +1,5 @@
 using KvStore.Commands.Views.Health;
+using KvStore.Core.Replication.Entries;
 using KvStore.Node.Disk;
 
 namespace KvStore.Node.Observation;
@@ -8,9 +9,6 @@ internal static class UpkeepConcerns
 {
     /// <summary>The fewest voters that keep a majority when one fails.</summary>
     private const int TolerantVoters = 3;
-
-    /// <summary>The share of the disk's ceiling from which the data is near it.</summary>
-    private const double Near = 0.8;
 
     /// <summary>A snapshot needs room for the data, and the log may grow by as much meanwhile.</summary>
     private const int CopiesOfRoom = 2;
@@ -67,16 +65,9 @@ internal static class UpkeepConcerns
     private static Concern? OfSpace(NodeStatus status)
     {
         var upkeep = status.Upkeep;
-        if (upkeep.DiskCeilingBytes is > 0 and var ceiling && upkeep.DiskDataBytes > ceiling * Near)
-            return new("disk",
-                $"the data takes {upkeep.DiskDataBytes >> 20} MiB on disk, and writes "
-                    + $"{(upkeep.EvictsAnyKey ? "evict keys" : "fail with OOM")} above the {ceiling >> 20} MiB "
-                    + $"that the disk of {upkeep.DiskCeilingNode} has room for",
-                "delete keys, free some space or enlarge that disk", "keys")
-            {
-                // A cache is meant to be full.
-                IsAdvice = upkeep.EvictsAnyKey,
-            };
+        // That has a concern of its own.
+        if (upkeep.Capacity is { Kind: BoundKind.Disk, IsNear: true })
+            return null;
         var neededBytes = Math.Max(LeastFreeBytes, CopiesOfRoom * (status.Data.Bytes + status.Data.Cold.Bytes));
         return upkeep.FreeDiskBytes is not { } free || free >= neededBytes ? null : new("disk",
             $"the data folder's disk has {free >> 20} MB free; a snapshot and the log may need {neededBytes >> 20} MB",

@@ -1,4 +1,5 @@
 using KvStore.Commands.Views.Health;
+using KvStore.Core.Replication.Entries;
 
 namespace KvStore.Node.Observation;
 
@@ -22,6 +23,12 @@ public sealed record UpkeepFigures
 
     /// <summary>The memory of the machine or container.</summary>
     public long? MachineMemoryBytes { get; init; }
+
+    /// <summary>The tightest bound of the data: the limit, a node's memory, or a node's disk.</summary>
+    public Bound Capacity { get; init; } = Bound.None;
+
+    /// <summary>The writes that got <c>OOM</c> at a bound, since the start.</summary>
+    public long CapacityRefusals { get; init; }
 
     /// <summary>The size at which a node without a memory limit refuses more data; 0 for none.</summary>
     public long CeilingBytes { get; init; }

@@ -31,6 +31,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
     private readonly DatabaseLog _database = new(log, replica);
     private readonly ProtocolLog _protocol = new(log, replica);
     private readonly ClockLog _clock = new(log, replica);
+    private readonly CapacityLog _capacity = new(log, replica);
     private readonly DiskLog _disk = new(log, replica);
     private readonly ColdLog _cold = new(log, replica);
     private readonly HealthLog _health = new(log, replica);
@@ -45,7 +46,6 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
     private bool _wasTransferring;
     private long _diverged;
     private long _mismatches;
-    private long _memoryLimitBytes = -1;
     private long _repaired;
     private long _shared;
     private bool _isShared;
@@ -240,7 +240,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
         }
         SuspectSlots(replica);
         AwayForLong();
-        CheckMemoryLimit();
+        _capacity.Observe();
         _database.Observe();
         _protocol.Observe();
         _clock.Observe();
@@ -249,18 +249,6 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
         _health.Observe();
         _leader.Observe();
         _rebalance.Observe();
-    }
-
-    private void CheckMemoryLimit()
-    {
-        var limitBytes = replica.Status.MemoryLimit.Bytes;
-        if (limitBytes == _memoryLimitBytes)
-            return;
-        if (MachineMemory.Check(limitBytes, MachineMemory.Bytes) is { } excess)
-            log.Warning("{0}", excess.Text);
-        if (ColdConcerns.OfLimit(replica.Cold.LimitBytes, limitBytes, MachineMemory.Bytes) is { } unreached)
-            log.Warning("{0}", unreached.Text);
-        _memoryLimitBytes = limitBytes;
     }
 
     // A client chooses it, and must not write lines of its own into the log.

@@ -137,7 +137,8 @@ internal sealed class NodeInfo(
                 info.Field("records_used_bytes", replica.Data.Memory.Used);
                 info.Field("records_reserved_bytes", replica.Data.Memory.Reserved);
                 info.Field("backlog_bytes", replica.Status.BacklogBytes);
-                info.Field("dataset_ceiling_bytes", replica.Status.MemoryCeiling.Bytes);
+                info.Field("dataset_ceiling_bytes", replica.Capacity.OfMemory.Bytes);
+                AppendCapacity(info);
                 ColdFigures.Of(replica.Cold).AppendInfo(info);
                 break;
             case "persistence":
@@ -199,6 +200,16 @@ internal sealed class NodeInfo(
         info.Field("eventloop_cycles", rounds);
         info.Field(
             "mutations_per_round", $"{(rounds == 0 ? 0 : replica.Status.Counters.Published / (double)rounds):F2}");
+    }
+
+    private void AppendCapacity(InfoText info)
+    {
+        var bound = replica.Capacity.Tightest;
+        info.Field("capacity_bytes", bound.Bytes);
+        info.Field("capacity_used_bytes", bound.UsedBytes);
+        info.Field("capacity_bound", bound.Name);
+        info.Field("capacity_node", bound.Node);
+        info.Field("capacity_refusals", replica.Status.Counters.RefusedAsFull);
     }
 
     private void AppendSystemMemory(InfoText info)

@@ -23,6 +23,7 @@ internal sealed class UpkeepReporter(NodeEnvironment node, Replica replica, ISer
     {
         if (rereadsFiles || replica.ElapsedMs >= _filesDueMs)
             (_files, _filesDueMs) = (ReadFiles(), replica.ElapsedMs + FilesIntervalMs);
+        var (ofMemory, ofDisk) = (replica.Capacity.OfMemory, replica.Capacity.OfDisk);
         return _files with
         {
             Voters = replica.Ready ? Voters() : null,
@@ -31,11 +32,13 @@ internal sealed class UpkeepReporter(NodeEnvironment node, Replica replica, ISer
             HasOpenPeerPort = OpenPeerPort.Applies(node.Settings, node.Endpoints.Local),
             OfRdb = [.. _files.OfRdb, .. node.Endpoints.Rdb?.Concerns ?? []],
             MachineMemoryBytes = MachineMemory.Bytes,
-            CeilingBytes = replica.Status.MemoryCeiling.Bytes,
-            CeilingNode = replica.Status.MemoryCeiling.Node,
-            DiskDataBytes = replica.Data.Writes.Disk.DataBytes,
-            DiskCeilingBytes = replica.Data.Writes.Disk.Bytes,
-            DiskCeilingNode = replica.Data.Writes.Disk.Node,
+            Capacity = replica.Capacity.Tightest,
+            CapacityRefusals = replica.Status.Counters.RefusedAsFull,
+            CeilingBytes = ofMemory.Bytes,
+            CeilingNode = ofMemory.Node,
+            DiskDataBytes = ofDisk.UsedBytes,
+            DiskCeilingBytes = ofDisk.Bytes,
+            DiskCeilingNode = ofDisk.Node,
             ClockFault = replica.Status.ClockFault,
             ClockContradiction = replica.Leadership.ClockContradiction,
             Disks =

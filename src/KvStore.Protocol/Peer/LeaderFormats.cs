@@ -12,7 +12,8 @@ namespace KvStore.Protocol.Peer;
 /// disk  replica 8, condition 1, delay-ms 8, is-stuck 1, asks-peers 1
 /// reach replica 8, receiver 8, sequence 8, sent 8, echo 8, state 1, is in core 1, coverage 4 × 4, followers 4,
 ///       majority leader 8, voters; from protocol 17: receiver lags 1, sender is busy 1, backlog-ms 8,
-///       memory ceiling 8; from protocol 19: disk ceiling 8, longest write 8, hot ceiling 8, asks for report 1
+///       memory ceiling 8; from protocol 19: disk ceiling 8, longest write 8, hot ceiling 8, asks for report 1;
+///       from protocol 20: disk left 8, holes 8
 /// </code>
 /// </summary>
 internal static class LeaderFormats
@@ -71,6 +72,10 @@ internal static class LeaderFormats
         to.Int64(verdict.WriteBytes);
         to.Int64(verdict.HotCeilingBytes);
         to.Flag(verdict.AsksForReport);
+        if (report.SinceProtocol < ProtocolVersion.OneCapacity)
+            return;
+        to.Int64(verdict.DiskLeftBytes);
+        to.Int64(verdict.HoleBytes);
     }
 
     private static ReachReport ReadReport(ref ByteReader from) => new(
@@ -85,11 +90,12 @@ internal static class LeaderFormats
         var verdict = new HealthVerdict(from.Flag(), from.Flag(), from.Number(), from.Number());
         if (from.IsEmpty)
             return verdict;
-        return verdict with
+        verdict = verdict with
         {
             DiskCeilingBytes = from.Number(), WriteBytes = from.Number(), HotCeilingBytes = from.Number(),
             AsksForReport = from.Flag(),
         };
+        return from.IsEmpty ? verdict : verdict with { DiskLeftBytes = from.Number(), HoleBytes = from.Number() };
     }
 
     private static Reach ReadReach(ref ByteReader from) => new(

@@ -68,7 +68,7 @@ internal sealed partial class Authorization
         if (views.Databases[0].MakeRoom())
             return null;
         counters.Rejected++;
-        return _writes.DiskRefusal ?? Errors.OutOfMemory;
+        return _writes.Refuse() ?? Errors.OutOfMemory;
     }
 
     private bool NeedsLog(CommandSpec spec)

@@ -183,11 +183,11 @@ public sealed class MemoryAccountTests(MemoryAccountTests.Sample sample) : IClas
         using var store = new TestStore(settings: Small with { MachineMemoryBytes = 8L << 30 });
         foreach (var i in Numbers)
             store.Resp("HSET", "hash", $"{i}", Long);
-        store.Replica.Data.Writes.ObserveDisk(new(CeilingBytes: 1 << 30) { WriteBytes = 4 << 20 });
+        store.Replica.Data.Writes.ObserveDisk(new(SizeBytes: 1 << 30) { WriteBytes = 4 << 20 });
 
         store.Resp("RENAME", "hash", "other").ShouldContain("that this node's disk has room for; not applied");
 
-        store.Replica.Data.Writes.ObserveDisk(new(CeilingBytes: 1 << 30) { WriteBytes = 16 << 20 });
+        store.Replica.Data.Writes.ObserveDisk(new(SizeBytes: 1 << 30) { WriteBytes = 16 << 20 });
         store.Resp("RENAME", "hash", "other").ShouldBe("+OK\r\n");
     }
 

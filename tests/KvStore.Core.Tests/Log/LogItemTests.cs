@@ -43,6 +43,7 @@ public sealed class LogItemTests
         new FlushMarkerItem(new(2, new(3)), Database: 4),
         new FlushMarkerItem(new(2, new(3)), Database: null),
         new CopyWaitItem(new(5), 1_234, [new(6), new(7)]),
+        new RoomsItem(1, [new("n", 2, 3, 4)]),
     ];
 
     [Theory]
@@ -73,6 +74,8 @@ public sealed class LogItemTests
         Convert.ToHexString(Encode(items[27])).ShouldBe("22020000000000000003000000000000000104", "protocol 17");
         Convert.ToHexString(Encode(items[29])).ShouldBe(
             "230500000000000000D2040000000000000200000006000000000000000700000000000000", "protocol 19");
+        Convert.ToHexString(Encode(items[30])).ShouldBe(
+            "24010000000000000001000000016E020000000000000003000000000000000400000000000000", "protocol 20");
     }
 
     [Theory]

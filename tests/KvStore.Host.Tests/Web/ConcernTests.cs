@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.Entries;
 using KvStore.Host.Tests.Configuration;
 using KvStore.Hosting.Web;
 using KvStore.Node.Observation;
@@ -47,9 +48,13 @@ public sealed class ConcernTests
     {
         var found = string.Join('\n', Concerns.Of(Well with
         {
-            Data = Well.Data with { Keys = 1, Tombstones = 1_000, Bytes = 100, LimitBytes = 100 },
+            Data = Well.Data with { Keys = 1, Tombstones = 1_000 },
             Replication = Well.Replication with { Away = [new("n3", 5)] },
-            Upkeep = new() { Disks = [new("n3", "the disk of n3 is full", IsFault: true)] },
+            Upkeep = new()
+            {
+                Capacity = new(BoundKind.Limit, 100, "n1") { UsedBytes = 100 },
+                Disks = [new("n3", "the disk of n3 is full", IsFault: true)],
+            },
         }));
         found.ShouldMatch("the disk of n3 is full.*\n.*repair the disk of n3");
         found.ShouldNotMatch("restart|delete keys");
@@ -103,12 +108,22 @@ public sealed class ConcernTests
         Upkeep = new() { MachineMemoryBytes = machineMb << 20 },
     }).SingleOrDefault()?.IsAdvice).ShouldBe(isAdvice);
 
-    [Fact]
-    public void Data_near_the_ceiling_is_a_problem_that_names_the_smallest_node() => Concerns.Of(Well with
+    [Theory]
+    [InlineData(BoundKind.Memory, 90, "^$")]
+    [InlineData(BoundKind.Memory, 99, "^problem.*99 % of the 100 MiB that the memory of n3 has room for, above which")]
+    [InlineData(BoundKind.Disk, 120, "^problem.*120 % of the 100 MiB that the disk of n3 .* get OOM.*enlarge the disk")]
+    [InlineData(BoundKind.Limit, 95, "^problem.*95 % of the 100 MiB of kv.limits.memory on n3.*CONFIG SET maxmemory")]
+    public void Data_near_a_bound_is_a_problem_that_names_it_and_its_node(BoundKind kind, long usedMb, string found) =>
+        Found(new() { Capacity = new(kind, 100 << 20, "n3") { UsedBytes = usedMb << 20 } }).ShouldMatch(found);
+
+    [Theory]
+    [InlineData(400, 0)]
+    [InlineData(399, 1)]
+    public void A_limit_above_the_ceiling_of_the_disks_is_advice(long ceilingMb, int found) => Concerns.All(Well with
     {
-        Data = Well.Data with { Bytes = 99 << 20, LimitBytes = 0 },
-        Upkeep = new() { CeilingBytes = 100 << 20, CeilingNode = "n3" },
-    }).ShouldHaveSingleItem().ShouldContain("above the 100 MiB that n3 has room for");
+        Data = Well.Data with { LimitBytes = 400 << 20 },
+        Upkeep = new() { DiskCeilingBytes = ceilingMb << 20, DiskCeilingNode = "n3" },
+    }).Count(static concern => concern.IsAdvice && concern.Problem.Contains("the disk of n3")).ShouldBe(found);
 
     [Fact]
     public void A_distrusted_clock_is_a_problem() =>
@@ -120,7 +135,7 @@ public sealed class ConcernTests
         NodeStatus[] cases =
         [
             Well with { Data = Well.Data with { LimitBytes = 0 } },
-            Well with { Data = Well.Data with { Bytes = 999 }, Upkeep = new() { EvictsAnyKey = true } },
+            Well with { Upkeep = new() { Capacity = new(BoundKind.Limit, 9, "n1") { UsedBytes = 9, Evicts = true } } },
             Well with { Replication = Well.Replication with { RecentlyForgotten = ["n3 was forgotten"] } },
         ];
         foreach (var overview in cases.Select(static status => Overview.Of(status, TimeSpan.Zero, 0)))

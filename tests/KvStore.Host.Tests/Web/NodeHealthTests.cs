@@ -82,9 +82,6 @@ public sealed class NodeHealthTests
     {
         Concerns.Of(Well).ShouldBeEmpty();
         Concerns.Of(Well with { ClustersOutside = 1 }).ShouldHaveSingleItem().ShouldContain("kv cluster heal");
-        Concerns.Of(Well with { Data = Well.Data with { Bytes = 950 } })
-            .ShouldHaveSingleItem()
-            .ShouldStartWith("the data uses 95 % of kv.limits.memory");
         Concerns.Of(Well with { Replication = Well.Replication with { Away = [new("n3", 599)] } })
             .ShouldHaveSingleItem()
             .ShouldStartWith("the replica n3 is away; restart it");

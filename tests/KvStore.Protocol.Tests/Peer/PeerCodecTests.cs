@@ -129,6 +129,11 @@ public sealed class PeerCodecTests
             new(1), new(2), 3, 4, 5, new(HealthState.Healthy, true, new(6, 7, 8, 9), 10, new(11)), [new(12)]),
         new ReachReport(new(1), new(2), 3, 4, 5, default, []) { Verdict = new(true, false, 6, 7) },
         new ReachReport(new(1), new(2), 3, 4, 5, default, []) { Verdict = new(true, false, 6, 7, 8, 9, 10, true) },
+        new ReachReport(new(1), new(2), 3, 4, 5, default, [])
+        {
+            Verdict = new(true, false, 6, 7, 8, 9, 10, true) { DiskLeftBytes = 11, HoleBytes = 12 },
+        },
+        new DiskReport(new(1), DiskCondition.Short, DelayMs: 2, IsStuck: false),
         new Marker(new(1), 2, IsEcho: true),
         new MessagePart(new(1), 2, (byte)'M', TotalBytes: 9, Offset: 3, new byte[] { 4, 5 }),
         new WindowProbe(new(1), 2, IsEcho: true),

@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.Messages;
 using KvStore.Simulator.Cluster;
 using static KvStore.Simulator.Tests.Runs.FaultyDiskStage;
 
@@ -26,7 +27,7 @@ public sealed class DiskCeilingTests
 
         stored.ShouldBeInRange(Fitting * 3 / 4, Fitting);
         error.ShouldStartWith($"OOM the data has reached the 4 MiB that the disk of {node} has room for");
-        stage.Ask(node, "INFO doctor").ShouldContain("writes fail with OOM above the 4 MiB");
+        stage.Ask(node, "INFO doctor").ShouldContain($"of the 4 MiB that the disk of {node} has room for, so writes");
         Restart(stage, node);
         stage.Ask(node, "SET more 1").ShouldBe(error);
         stage.Ask(node, "SAVE").ShouldBe("OK");
@@ -51,18 +52,96 @@ public sealed class DiskCeilingTests
     }
 
     [Fact]
-    public void A_cache_that_loses_some_of_its_disk_evicts_until_a_snapshot_fits()
+    public void A_cache_that_loses_the_room_for_a_snapshot_refuses_writes_and_keeps_its_keys()
     {
         using var stage = new FaultyDiskStage(1);
         var node = stage.Leader;
         stage.Ask(node, "CONFIG SET maxmemory-policy allkeys-lru").ShouldBe("OK");
         Fill(stage, node, count: 4 * Fitting);
+
         Resize(stage, node, node.Disk!.UsedBytes + (6 << 20));
-        stage.Run(seconds: 5);
 
-        Fill(stage, node, count: 4 * Fitting).Error.ShouldBeNull();
+        stage.Ask(node, "SET more 1").ShouldStartWith("MISCONF");
+        stage.Ask(node, "DBSIZE").ShouldBe($"{4 * Fitting}");
+    }
 
-        ReplicaOf(node).Data.Writes.Disk.DataBytes.ShouldBeGreaterThan(5 << 20);
+    // As after an upgrade from a release without the ceiling, too.
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(1, true)]
+    [InlineData(3, false)]
+    [InlineData(3, true)]
+    public void A_ceiling_that_falls_below_the_data_evicts_only_what_writes_add(int nodes, bool restarts)
+    {
+        using var stage = new FaultyDiskStage(nodes);
+        stage.Ask(stage.Leader, "CONFIG SET maxmemory-policy allkeys-lru").ShouldBe("OK");
+        Fill(stage, stage.Leader, 2 * Fitting);
+        foreach (var machine in stage.Cluster.Machines)
+        {
+            Resize(stage, machine, DiskBytes * 3 / 2);
+            if (restarts)
+                Restart(stage, machine);
+        }
+        ReplicaOf(stage.Leader).Capacity.OfDisk.Share.ShouldBeGreaterThan(1.15);
+
+        for (var i = 0; i < 30; i++, stage.Run(seconds: 0.3))
+            stage.Ask(stage.Cluster.Machines[i % nodes], $"SET new{i} {Value}").ShouldBe("OK");
+
+        int.Parse(stage.Ask(stage.Leader, "DBSIZE")).ShouldBeInRange((2 * Fitting) - nodes, (2 * Fitting) + nodes);
+    }
+
+    [Theory]
+    [InlineData("allkeys-lru", false, false)]
+    [InlineData("noeviction", false, false)]
+    [InlineData("allkeys-lru", true, false)]
+    [InlineData("allkeys-lru", false, true)]
+    public void A_node_that_other_files_leave_too_little_room_steps_aside_and_the_majority_goes_on(
+        string policy, bool isLeader, bool restarts)
+    {
+        using var stage = new FaultyDiskStage(3);
+        foreach (var machine in stage.Cluster.Machines)
+            Resize(stage, machine, 4 * DiskBytes);
+        stage.Ask(stage.Leader, $"CONFIG SET maxmemory-policy {policy}").ShouldBe("OK");
+        Fill(stage, stage.Leader, 2 * Fitting).Error.ShouldBeNull();
+        var crowded = isLeader ? stage.Leader : stage.Followers[0];
+
+        // A snapshot still fits.
+        Resize(stage, crowded, DiskBytes * 7 / 4);
+        if (restarts)
+            Restart(stage, crowded);
+
+        ReplicaOf(crowded).Disks.Own.Condition.ShouldBe(DiskCondition.Short);
+        stage.Leader.ShouldNotBe(crowded);
+        stage.Ask(stage.Leader, "INFO doctor").ShouldContain($"the disk of {crowded} has too little room for the data");
+        for (var i = 0; i < 30; i++)
+            stage.Ask(stage.Cluster.Machines[i % 3], $"SET new{i} {Value}").ShouldBe("OK");
+        stage.Run(seconds: 1);
+        stage.Ask(stage.Leader, "DBSIZE").ShouldBe($"{(2 * Fitting) + 30}");
+        Resize(stage, crowded, 4 * DiskBytes);
+        ReplicaOf(crowded).Disks.Own.IsFault.ShouldBeFalse();
+    }
+
+    [Fact]
+    public void A_disk_that_never_had_room_for_the_data_restricts_no_peer()
+    {
+        using var stage = new FaultyDiskStage(3);
+        Fill(stage, stage.Leader, 2 * Fitting).Error.ShouldBeNull();
+
+        var small = Resize(stage, stage.Followers[0], DiskBytes * 7 / 4);
+
+        stage.Ask(stage.Leader, "SET more 1").ShouldBe("OK");
+        ReplicaOf(small).Disks.Own.Condition.ShouldBe(DiskCondition.Short);
+    }
+
+    [Fact]
+    public void The_disk_of_an_absent_node_still_sets_the_ceiling()
+    {
+        using var stage = new FaultyDiskStage(3);
+        var small = Resize(stage, stage.Followers[0], DiskBytes);
+        stage.Cluster.Kill(small);
+        stage.Run(seconds: 10);
+
+        Fill(stage, stage.Leader).Error.ShouldNotBeNull().ShouldEndWith($"or run kv forget {small}");
     }
 
     [Theory]

@@ -17,7 +17,7 @@ internal sealed partial class SyncReceiver
     private void Request(SyncSession session, SyncRange range)
     {
         // Only a snapshot frees the files of a discarded keyspace, so a load must not take its space.
-        if (!context.Stage.IsComplete && contents.Ceiling.Disk.Own.HoldsWriters)
+        if (!context.Stage.IsComplete && contents.Capacity.Disk.Own.HoldsWriters)
         {
             (range.IsPausing, range.UntilMs) = (true, context.ElapsedMs);
             return;

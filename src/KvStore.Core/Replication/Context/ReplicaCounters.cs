@@ -91,6 +91,9 @@ public sealed class ReplicaCounters
     /// <summary>Keys deleted to make room for a write.</summary>
     public long Evicted { get; internal set; }
 
+    /// <summary>Writes that were refused because the data had reached a bound.</summary>
+    public long RefusedAsFull { get; internal set; }
+
     /// <summary>Entries among them that changed the keyspace.</summary>
     public long RepairedEntries { get; internal set; }
 

@@ -40,14 +40,14 @@ internal sealed class Contents : IDisposable
         Patched = new(context, Keyspace);
         Coolable = new(Keyspace);
         TombstoneBudget = new(context, this);
-        Ceiling = new(context, Keyspace, TombstoneBudget, Coolable);
+        Capacity = new(context, this);
     }
 
     public Keyspace Keyspace { get; }
 
     public TombstoneBudget TombstoneBudget { get; }
 
-    public MemoryCeiling Ceiling { get; }
+    public Capacity Capacity { get; }
 
     public KeyExpiry Expiry { get; }
 

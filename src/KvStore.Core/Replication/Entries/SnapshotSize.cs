@@ -29,6 +29,13 @@ internal sealed class SnapshotSize(ReplicaContext context, Keyspace keyspace) : 
     private long _meanNameBytes;
     private ulong _cursor;
 
+    // True until the data that the replica has started with is walked.
+    private bool _isFirst = true;
+    private bool _wasServing;
+
+    /// <summary>By how much the first walk has changed the estimate. No write has caused that.</summary>
+    public long CorrectedBytes { get; private set; }
+
     /// <summary>The bytes of all entries, and of those that are not tombstones.</summary>
     public (long All, long Live) Measure()
     {
@@ -41,11 +48,18 @@ internal sealed class SnapshotSize(ReplicaContext context, Keyspace keyspace) : 
     public void Tick()
     {
         if (_cursor == 0 && !TryBeginWalk())
+        {
+            _isFirst &= !context.Stage.IsServing;
             return;
+        }
         var visitor = this;
         _cursor = keyspace.ScanKeys(_cursor, KeysPerTick, Keyspace.AllDatabases, Keyspace.Everything, ref visitor);
-        if (_cursor == 0 && _sums.Members > 0)
-            _meanNameBytes = _sums.NameBytes / _sums.Members;
+        if (_cursor != 0 || _sums.Members == 0)
+            return;
+        var beforeBytes = Measure().Live;
+        _meanNameBytes = _sums.NameBytes / _sums.Members;
+        CorrectedBytes += _isFirst ? Measure().Live - beforeBytes : 0;
+        _isFirst &= !_wasServing;
     }
 
     void IKeyVisitor.Visit(ReadOnlySpan<byte> key, KeyType type)
@@ -68,6 +82,7 @@ internal sealed class SnapshotSize(ReplicaContext context, Keyspace keyspace) : 
         if (members == 0 || !isOutdated)
             return false;
         (_walked, _sums) = ((members, keyspace.Newest.Clock, context.ElapsedMs), default);
+        _wasServing = context.Stage.IsServing;
         return true;
     }
 }

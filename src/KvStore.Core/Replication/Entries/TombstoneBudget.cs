@@ -49,7 +49,7 @@ internal sealed class TombstoneBudget(ReplicaContext context, Contents contents)
     /// </summary>
     public bool IsSpent =>
         Fills(context.Settings.MemoryLimitBytes) || Fills(context.Settings.MachineMemoryBytes / 4) || FillsCeiling
-        || contents.Ceiling.Disk.IsFilledByTombstones;
+        || contents.Capacity.Disk.IsFilledByTombstones;
 
     /// <summary>Whether any tombstones wait. If so, every replica syncs, whatever its fsync policy is.</summary>
     public bool HasAny => contents.Tombstones > 0;
@@ -76,11 +76,11 @@ internal sealed class TombstoneBudget(ReplicaContext context, Contents contents)
     private long UncountedBytes => contents.Keyspace.TombstoneBytes
         - (Math.Max(context.Settings.MemoryLimitBytes, Keyspace.DigestBytes) / CountedPart);
 
-    private long AllowanceBytes => contents.Ceiling.Bytes is > 0 and var ceiling
+    private long AllowanceBytes => contents.Capacity.Memory.Bytes is > 0 and var ceiling
         ? ceiling / CeilingPart
         : Math.Max(MinAllowanceBytes, context.Settings.MemoryLimitBytes);
 
-    private bool FillsCeiling => contents.Ceiling.Bytes is > 0 and var ceiling
+    private bool FillsCeiling => contents.Capacity.Memory.Bytes is > 0 and var ceiling
         && contents.Keyspace.MemoryBytes > ceiling && MostBytes > AllowanceBytes / 2;
 
     private long MostBytes => contents.Keyspace.TombstoneBytes + (OverheadBytes * contents.Tombstones)
@@ -90,7 +90,7 @@ internal sealed class TombstoneBudget(ReplicaContext context, Contents contents)
     {
         var pressingBytes = Math.Max(MinPressingBytes, context.Settings.MemoryLimitBytes / PressingPart);
         IsPressing = IsCache && (UncountedBytes > 0 || (!IsExempt && contents.Keyspace.TombstoneBytes > pressingBytes));
-        IsPressing |= !IsExempt && contents.Ceiling.Disk.IsFilledByTombstones;
+        IsPressing |= !IsExempt && contents.Capacity.Disk.IsFilledByTombstones;
     }
 
     /// <summary>Notes the state of the other registered replicas.</summary>

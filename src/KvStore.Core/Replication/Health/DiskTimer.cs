@@ -29,6 +29,9 @@ public sealed record DiskReading(long Syncs, bool IsSyncing)
     /// <summary>True while there is no space for the log.</summary>
     public bool IsFull { get; init; }
 
+    /// <summary>True while the group has more data than this disk has room for.</summary>
+    public bool IsShort { get; init; }
+
     /// <summary>True while items wait to be written.</summary>
     public bool HasUnwritten { get; init; }
 }

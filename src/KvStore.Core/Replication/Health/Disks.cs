@@ -83,6 +83,8 @@ public sealed class Disks
         if (reading.BlockedTotalMs > 0)
             ExcusePeers();
         Own = Judge(reading);
+        if (reading.IsShort && !Own.IsFault)
+            Own = Own with { Condition = DiskCondition.Short };
         IsAvoided = Own.IsFault && !IsMoving && Candidates.Any();
         var isCompared = Own.Condition != DiskCondition.Quick || _peers.Any(static p => p.Disk?.AsksPeers == true);
         if (isCompared && reading is { IsSyncing: false, IsFull: false } && _probedAtSyncs != reading.Syncs

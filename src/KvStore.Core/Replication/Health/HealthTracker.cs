@@ -58,14 +58,8 @@ public sealed class HealthTracker
 
     internal Disks Disks { get; }
 
-    /// <summary>This replica's <see cref="HealthVerdict.CeilingBytes"/>.</summary>
-    internal long CeilingBytes { get; set; }
-
-    /// <summary>This replica's <see cref="HealthVerdict.DiskCeilingBytes"/>.</summary>
-    internal long DiskCeilingBytes { get; set; }
-
-    /// <summary>This replica's <see cref="HealthVerdict.HotCeilingBytes"/>.</summary>
-    internal long HotCeilingBytes { get; set; }
+    /// <summary>This replica's ceilings, for its reports. The other fields are unused.</summary>
+    internal HealthVerdict Room { get; set; }
 
     /// <summary>This replica's <see cref="HealthVerdict.WriteBytes"/>.</summary>
     internal long WriteBytes { get; set; }
@@ -260,12 +254,16 @@ public sealed class HealthTracker
 
     private void Send(PeerHealth node)
     {
-        var verdict = _context.ActiveProtocol >= ProtocolVersion.SafeTogether
-            ? new(
-                node.Lags, IsBusy, _backlogMs, CeilingBytes, DiskCeilingBytes, WriteBytes, HotCeilingBytes,
-                AsksForReport(node))
-            : new HealthVerdict(node.Lags, IsBusy, _backlogMs, CeilingBytes);
+        var verdict = Room with
+        {
+            ReceiverLags = node.Lags,
+            SenderIsBusy = IsBusy,
+            BacklogMs = _backlogMs,
+            WriteBytes = WriteBytes,
+            AsksForReport = AsksForReport(node),
+        };
         if (node.Exchange is { } trips && IsProbing)
-            _context.Outbox.SendWithoutData(node.Node, trips.Next(_sent.Reach, _sent.Voters, verdict));
+            _context.Outbox.SendWithoutData(
+                node.Node, trips.Next(_sent.Reach, _sent.Voters, verdict.For(_context.ActiveProtocol)));
     }
 }

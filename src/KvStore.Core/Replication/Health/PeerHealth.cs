@@ -138,6 +138,9 @@ public sealed class PeerHealth
     /// <summary>Its limits as it last reported them, however long ago.</summary>
     internal HealthVerdict? LastVerdict { get; private set; }
 
+    /// <summary>Its limits while it is present and serves in this group; null otherwise.</summary>
+    internal HealthVerdict? CurrentVerdict => IsInGroup && IsPresent ? Trips?.Last?.Verdict : null;
+
     internal bool IsInGroup => _statusMs is not null;
 
     /// <summary>True if its last status offered to lead this database.</summary>

@@ -63,6 +63,7 @@ public static class LogItemCodec
             34, Write, static (ref from) => new(from.Version(), from.Flag() ? from.Database() : null)),
         new ByteFormat<LogItem, CopyWaitItem>(
             35, Write, static (ref from) => new(from.Incarnation(), from.Number(), from.Incarnations())),
+        new ByteFormat<LogItem, RoomsItem>(36, RoomsItem.WriteFields, RoomsItem.ReadFields),
         new ByteFormat<LogItem, AcknowledgedItem>(26, Write, ReadAcknowledged),
         new ByteFormat<LogItem, ProtocolItem>(
             20, Write, static (ref from) => new(from.Byte(), from.UInt64(), from.Byte())));

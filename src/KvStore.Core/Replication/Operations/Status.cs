@@ -61,16 +61,13 @@ public sealed class Status
         (_context.Settings.MemoryLimitBytes, _context.Settings.Eviction);
 
     /// <summary>The memory limit, or the ceiling without one; 0 for neither.</summary>
-    public long EffectiveLimitBytes => _contents.Ceiling.EffectiveLimitBytes;
+    public long EffectiveLimitBytes => _contents.Capacity.EffectiveLimitBytes;
 
     /// <inheritdoc cref="Storage.Keyspace.NativeBytes"/>
     public long NativeBytes => _contents.Keyspace.NativeBytes;
 
     /// <inheritdoc cref="TombstoneBudget.IsPressing"/>
     public bool AreTombstonesPressing => _contents.TombstoneBudget.IsPressing;
-
-    /// <summary>The size that the keyspace may reach without a limit, and the node that sets it; 0 for none.</summary>
-    public (long Bytes, string Node) MemoryCeiling => (_contents.Ceiling.Bytes, _contents.Ceiling.Node);
 
     /// <summary>The greatest clock issued, received or recovered, as <c>unixMilliseconds.counter</c>.</summary>
     public string ClockReading

@@ -61,6 +61,9 @@ internal sealed class ReplicaRecovery(
             case SlotMapItem map:
                 maps.Restore(map);
                 break;
+            case RoomsItem rooms:
+                contents.Capacity.Rooms.Restore(rooms);
+                break;
             case CollectedItem collected:
                 contents.InheritWatermark(collected.Vector, collected.Clock);
                 break;

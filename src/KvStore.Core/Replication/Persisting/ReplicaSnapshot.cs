@@ -72,6 +72,8 @@ internal sealed class ReplicaSnapshot(
         claims.AddRange(quorum.Tail.Items);
         if (stream.CopyWait.Logged is { } copyWait)
             claims.Add(copyWait);
+        if (contents.Capacity.Rooms.Item is { } rooms)
+            claims.Add(rooms);
         var held = returns.BeginSnapshot();
         _coldReturns = returns.IsCold ? held.GetEnumerator() : null;
         claims.AddRange(returns.IsCold ? [] : held);

@@ -84,7 +84,7 @@ public sealed class Returns
             && majority.Exists(entry => entry.Name == peer.Name));
 
     // A return writes as much as a client could, so it must leave the next snapshot its space too.
-    private bool AwaitsDiskRoom => _contents.Ceiling.Disk.Own.HoldsWriters;
+    private bool AwaitsDiskRoom => _contents.Capacity.Disk.Own.HoldsWriters;
 
     // Further slices would pile up in the buffers of the log or of the peers.
     private bool IsBehind => _stream.Window.IsFull || _peers.Health.Disks.Own.Condition == DiskCondition.Full;
@@ -284,7 +284,7 @@ public sealed class Returns
             return null;
         }
         var atomicBytes = Math.Min(
-            _contents.Ceiling.LowestBytes is > 0 and var ceiling ? ceiling / AtomicPart : long.MaxValue,
+            _contents.Capacity.Memory.LowestBytes is > 0 and var ceiling ? ceiling / AtomicPart : long.MaxValue,
             _context.LongestAtomicBytes);
         var keys = new HeldKeys(next.Pages);
         // The first attempt may have run out of memory.

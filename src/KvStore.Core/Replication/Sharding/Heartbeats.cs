@@ -51,7 +51,7 @@ internal sealed class Heartbeats(
                 NowMs = _context.Time.ReportedMs(parts.Context.Stage.IsServing),
                 WallMs = _context.Time.WallMs,
                 MemoryBytes = keyspace.MemoryBytes,
-                MemoryLimitBytes = parts.Contents.Ceiling.EffectiveLimitBytes,
+                MemoryLimitBytes = parts.Contents.Capacity.EffectiveLimitBytes,
                 ColdBytes = keyspace.ColdBytes,
                 HasColdTier = settings.ValuesInMemoryBytes > 0,
                 Users = definitions.Current.Hash,

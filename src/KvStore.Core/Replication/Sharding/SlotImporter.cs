@@ -47,14 +47,14 @@ internal sealed class SlotImporter(SlotMove move, MoveParts parts) : MoveTask(mo
     {
         var limit = parts.Context.Settings.MemoryLimitBytes;
         // A move never evicts keys.
-        if (limit > 0 ? parts.Contents.Keyspace.MemoryBytes > limit : parts.Contents.Ceiling.IsExceeded)
+        if (limit > 0 ? parts.Contents.Keyspace.MemoryBytes > limit : parts.Contents.Capacity.Memory.IsExceeded)
         {
             Enter(MoveStage.Refused, $"group {Move.To} has reached {(limit > 0 ? "kv.limits.memory" : "its ceiling")}");
             return;
         }
-        if (parts.Contents.Ceiling.Disk is { IsExceeded: true } disk)
+        if (parts.Contents.Capacity.Disk is { IsExceeded: true } disk)
         {
-            Enter(MoveStage.Refused, $"group {Move.To} has reached the ceiling of the disk of {disk.Node}");
+            Enter(MoveStage.Refused, $"group {Move.To} has reached the ceiling of the disk of {disk.Lowest.Node}");
             return;
         }
         _received.Remove(++_applied, out var chunk);

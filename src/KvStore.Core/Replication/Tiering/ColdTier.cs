@@ -114,7 +114,7 @@ public sealed unsafe class ColdTier
 
     // A value that could be cold is no reason to evict a key, or to refuse a write.
     private bool IsMemoryFull => _context.Settings.MemoryLimitBytes is > 0 and var limit
-        && _keyspace.MemoryBytes - _contents.Patched.Bytes + _contents.Ceiling.Derived.LeastBytes > limit;
+        && _keyspace.MemoryBytes - _contents.Patched.Bytes + _contents.Capacity.Derived.LeastBytes > limit;
 
     /// <summary>Begins to use a data folder, before its recovery. A second call does nothing.</summary>
     public void Open(IDisk disk, TimeProvider time)

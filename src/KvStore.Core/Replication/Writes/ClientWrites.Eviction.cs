@@ -37,10 +37,13 @@ public sealed partial class ClientWrites
     private bool _mustAsk;
 
     /// <summary>The memory of the indexes, which counts towards the limit.</summary>
-    public DerivedMemory Derived => _contents.Ceiling.Derived;
+    public DerivedMemory Derived => _contents.Capacity.Derived;
 
     /// <inheritdoc cref="DiskCeiling"/>
-    public DiskCeiling Disk => _contents.Ceiling.Disk;
+    public DiskCeiling Disk => _contents.Capacity.Disk;
+
+    /// <inheritdoc cref="EvictionLevel.Bytes"/>
+    public long DiskLevelBytes => _level.Bytes;
 
     /// <summary>The error for a write if the disk made the last <see cref="MakeRoom"/> fail; otherwise null.</summary>
     public string? DiskRefusal { get; private set; }
@@ -53,12 +56,14 @@ public sealed partial class ClientWrites
 
     /// <summary>True only if <see cref="MakeRoom"/> would succeed and have nothing to do.</summary>
     public bool HasRoom => !Scope.IsOpen && !IsMakingRoom && !_mustAsk
-        && (_context.Settings.MemoryLimitBytes == 0 ? _contents.Ceiling.LowestBytes : LimitBeside(Derived.MostBytes))
+        && (_context.Settings.MemoryLimitBytes == 0 ? Memory.LowestBytes : LimitBeside(Derived.MostBytes))
             is var limit
         && (limit == 0 || _contents.Keyspace.MemoryBytes <= limit);
 
     /// <summary>True if an eviction policy would have a limit to evict for.</summary>
     internal bool IsLimited => _context.Settings.MemoryLimitBytes > 0 || Disk.IsNear;
+
+    private MemoryCeiling Memory => _contents.Capacity.Memory;
 
     private bool MayBeEvictedByPeer => _context.Settings.Eviction.IsVolatile() && _stream.HasPeers;
 
@@ -84,11 +89,22 @@ public sealed partial class ClientWrites
         if (Scope.HasUncommittedWrites)
             return true;
         if (!IsLimited)
-            return !_contents.Ceiling.IsExceeded;
+            return !Memory.IsExceeded;
         Scope.EndTransaction();
         var hasRoom = EvictToLimit();
         Scope.BeginTransaction();
         return hasRoom;
+    }
+
+    /// <summary>
+    /// Counts a write that fails because <see cref="MakeRoom"/> has. Returns the error that names the bound; null for
+    /// the memory limit, at which clients expect Redis's.
+    /// </summary>
+    public string? Refuse()
+    {
+        if (Disk.Own.Refusal is null)
+            _context.Counters.RefusedAsFull++;
+        return DiskRefusal ?? (Memory.IsExceeded ? Memory.Lowest.Error : null);
     }
 
     /// <summary>Takes a measurement of this replica's disk.</summary>
@@ -101,6 +117,12 @@ public sealed partial class ClientWrites
     /// <summary>Call it when a ceiling may have changed.</summary>
     internal void NoteLimits()
     {
+        _level.Update(WrittenBytes);
+        NoteReasonsToAsk();
+    }
+
+    private void NoteReasonsToAsk()
+    {
         _mustAsk = _missedSinceMs is not null || _fragmentedSinceMs is not null || Disk.IsNear;
         if (!Disk.IsNear)
             (DiskRefusal, _awaitsDiskSinceMs, _missedForDiskSinceMs) = (null, null, null);
@@ -110,7 +132,7 @@ public sealed partial class ClientWrites
     {
         (IsMakingRoom, DiskRefusal) = (false, null);
         var hasRoom = EvictCertainExcess() && (!Disk.IsNear || MakeRoomOnDisk());
-        NoteLimits();
+        NoteReasonsToAsk();
         if (!hasRoom)
             return false;
         IsMakingRoom = AwaitsIndexes;
@@ -133,11 +155,11 @@ public sealed partial class ClientWrites
 
     private bool IsBelowCeiling()
     {
-        if (_contents.Ceiling.IsExceededByHoles)
+        if (Memory.IsExceededByHoles)
             TryPause(ref _fragmentedSinceMs, CollectionPatienceMs);
         else
             _fragmentedSinceMs = null;
-        return !_contents.Ceiling.IsExceeded;
+        return !Memory.IsExceeded;
     }
 
     private bool IsWithin(long limit) => _contents.Keyspace.MemoryBytes <= limit
@@ -190,10 +212,9 @@ public sealed partial class ClientWrites
         DiskRefusal = Disk.Own.Refusal;
         if (DiskRefusal is not null)
             return false;
-        if (!Disk.Own.AwaitsSnapshot && !EvictToCeiling())
+        if (!Disk.Own.AwaitsSnapshot && !EvictToLevel())
         {
-            DiskRefusal = $"OOM the data has reached the {Disk.Bytes >> 20} MiB that the disk of {Disk.Node} has room "
-                + "for; delete keys, or enlarge the disk";
+            DiskRefusal = Disk.Lowest.Error;
             return false;
         }
         if (!Disk.Own.AwaitsSnapshot && !Disk.AwaitsCollection)
@@ -203,18 +224,19 @@ public sealed partial class ClientWrites
         }
         DiskRefusal = Disk.Own.AwaitsSnapshot
             ? $"OOM the disk of {_context.Identity.Name} has no room until its snapshot is complete"
-            : $"OOM the disk of {Disk.Node} has no room until the tombstones are collected; see kv replicas";
+            : $"OOM the disk of {Disk.Lowest.Node} has no room until the tombstones are collected; see kv replicas";
         TryPause(ref _awaitsDiskSinceMs, CollectionPatienceMs);
         return false;
     }
 
-    private bool EvictToCeiling()
+    private bool EvictToLevel()
     {
         var (policy, evicted) = (_context.Settings.Eviction, 0L);
-        for (; Disk.IsExceeded; _missedForDiskSinceMs = null)
+        if (policy.Order() is not { } order)
+            return !Disk.IsExceeded;
+        _level.Update(WrittenBytes);
+        for (; Disk.DataBytes > _level.Bytes; _missedForDiskSinceMs = null)
         {
-            if (policy.Order() is not { } order)
-                return false;
             IsMakingRoom = evicted >= EvictionsPerSlice;
             if (IsMakingRoom)
                 return false;

@@ -25,6 +25,7 @@ public sealed partial class ClientWrites
     private readonly Contents _contents;
     private readonly MutationStream _stream;
     private readonly PlainCollection _plain;
+    private readonly EvictionLevel _level;
     private NewCollection? _created;
     private byte[] _owner = [];
     private byte[] _expiry = [];
@@ -33,6 +34,7 @@ public sealed partial class ClientWrites
     {
         (_context, _peers, _contents, _stream) = (context, peers, contents, stream);
         _plain = new(contents, this);
+        _level = new(context, contents.Capacity.Disk);
         Scope = new(context, contents, stream);
         Account = new(context, contents, stream, Scope);
         Documents = new(context, contents, stream, this);

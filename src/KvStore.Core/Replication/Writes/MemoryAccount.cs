@@ -71,7 +71,7 @@ public sealed class MemoryAccount
     internal MemoryAccount(ReplicaContext context, Contents contents, MutationStream stream, WriteScope scope)
     {
         (_context, _stream, _scope) = (context, stream, scope);
-        (_keyspace, _disk, _derived) = (contents.Keyspace, contents.Ceiling.Disk, contents.Ceiling.Derived);
+        (_keyspace, _disk, _derived) = (contents.Keyspace, contents.Capacity.Disk, contents.Capacity.Derived);
     }
 
     /// <summary>The memory for the running command; <see cref="long.MaxValue"/> if unknown.</summary>

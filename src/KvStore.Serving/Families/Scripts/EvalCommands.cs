@@ -150,7 +150,7 @@ internal static class EvalCommands
             return refusal;
         return flags.HasFlag(ScriptFlags.AllowOom) || context.Keyspace.MakeRoom()
             ? null
-            : context.Replica.Data.Writes.DiskRefusal
+            : context.Replica.Data.Writes.Refuse()
                 ?? "OOM allow-oom flag is not set on the script, can not run it when used memory > 'maxmemory'";
     }
 }

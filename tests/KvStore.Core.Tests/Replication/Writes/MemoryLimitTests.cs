@@ -204,7 +204,7 @@ public sealed class MemoryLimitTests
         using var cluster = Machines(2 * Limit);
         cluster.Replicas[0].Writes.Derived.Report(Limit, 0);
         cluster.Tick();
-        cluster.Replicas[0].Status.MemoryCeiling.Bytes.ShouldBe(Limit);
+        cluster.Replicas[0].Capacity.OfMemory.Bytes.ShouldBe(Limit);
     }
 
     [Fact]
@@ -224,15 +224,43 @@ public sealed class MemoryLimitTests
     }
 
     [Fact]
-    public void The_smallest_replica_restricts_its_peers_while_it_is_present()
+    public void The_smallest_replica_restricts_its_peers_until_it_is_forgotten()
     {
         using var cluster = Machines(8 * Limit, 8 * Limit, Limit);
         var (large, small) = (cluster.Replicas[0], cluster.Replicas[2]);
-        large.Status.MemoryCeiling.ShouldBe((Limit, "m2"));
+        CeilingOf(large).ShouldBe((Limit, "m2"));
         cluster.Turn(large, static r => Write(r, 0, 2_000).ShouldBeLessThan(1_000));
-        cluster.Crash(small);
+
+        cluster.Kill(small);
+        cluster.Run(5_000);
+        large.Writes.MakeRoom().ShouldBeFalse();
+        large.Writes.Refuse().ShouldNotBeNull().ShouldMatch("^OOM .* the memory of m2 .* kv forget m2$");
+
+        cluster.Turn(large, static r => r.Administration.Forget("m2").ShouldBeNull());
         cluster.Run(5_000);
         large.Writes.MakeRoom().ShouldBeTrue();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_restart_keeps_the_ceiling_of_an_absent_replica(bool takesSnapshot)
+    {
+        using var cluster = Machines(isDurable: true, [8 * Limit, 8 * Limit, Limit]);
+        var (large, small) = (cluster.Replicas[0], cluster.Replicas[2]);
+        cluster.Crash(small);
+        cluster.Run(5_000);
+        if (takesSnapshot)
+            cluster.StepSnapshot(large);
+        while (cluster.IsSnapshotting(large))
+            cluster.StepSnapshot(large);
+
+        cluster.Crash(large);
+        cluster.Told = static settings => settings with { CapacityBytes = 8 * Limit };
+        large = cluster.Join(cluster.StartAgain(large.Incarnation));
+        cluster.Run(5_000);
+
+        CeilingOf(large).ShouldBe((Limit, "m2"));
     }
 
     [Fact]
@@ -244,12 +272,17 @@ public sealed class MemoryLimitTests
         cluster.Loses = (from, to, _) => from == large.Incarnation || to == large.Incarnation;
         cluster.Run(10_000);
 
-        large.Status.MemoryCeiling.ShouldBe((Limit, "m2"));
+        CeilingOf(large).ShouldBe((Limit, "m2"));
     }
 
-    private static ReplicaCluster Machines(params long[] capacities)
+    private static (long Bytes, string Node) CeilingOf(Replica replica) =>
+        (replica.Capacity.OfMemory.Bytes, replica.Capacity.OfMemory.Node);
+
+    private static ReplicaCluster Machines(params long[] capacities) => Machines(isDurable: false, capacities);
+
+    private static ReplicaCluster Machines(bool isDurable, long[] capacities)
     {
-        var cluster = new ReplicaCluster(0, new() { Eviction = EvictionPolicy.AllKeysLru });
+        var cluster = new ReplicaCluster(0, new() { Eviction = EvictionPolicy.AllKeysLru, Durable = isDurable });
         foreach (var (index, bytes) in capacities.Index())
         {
             cluster.Told = settings => settings with { CapacityBytes = bytes };

@@ -68,7 +68,7 @@ def full_container(cluster: Cluster, _: Load) -> Iterator[Verdict]:
     data, peak = int(cluster.info(3)["used_memory_dataset"]), cluster.peak_bytes(3)
     yield data > 0.6 * CONTAINER_BYTES and peak < CONTAINER_BYTES, f"{data >> 20} MiB of data, peak {peak >> 20} MiB"
     yield cluster.ask(3, "CONFIG GET maxmemory")[1] == "0", "maxmemory is 0"
-    yield "that n3 has room for" in cluster.doctor(1), "the doctor names n3"
+    yield "the memory of n3 has room" in cluster.doctor(1), "the doctor names n3"
     restart_small_node()
     yield cluster.ask(3, ["EXISTS", *spare]) == cluster.ask(3, ["DEL", *spare]) == len(spare), "n3 restarts and deletes"
     nodes = cluster.nodes.values()

@@ -17,6 +17,9 @@ public enum DiskCondition : byte
 
     /// <summary>The store's thread waits in a system call, so the node answers nothing.</summary>
     Blocked,
+
+    /// <summary>The log can be written, but the group has more data than the disk has room for. Since 20.</summary>
+    Short,
 }
 
 /// <summary>
@@ -31,7 +34,8 @@ public sealed record DiskReport(IncarnationId Replica, DiskCondition Condition, 
     : PeerMessage
 {
     /// <inheritdoc/>
-    public override byte SinceProtocol => ProtocolVersion.LastingFaults;
+    public override byte SinceProtocol =>
+        Condition == DiskCondition.Short ? ProtocolVersion.OneCapacity : ProtocolVersion.LastingFaults;
 
     /// <summary>True while its current or last sync is slow: the peers should sync and report too.</summary>
     public bool AsksPeers { get; init; }
@@ -43,6 +47,7 @@ public sealed record DiskReport(IncarnationId Replica, DiskCondition Condition, 
     public string Describe(string node) => $"the disk of {node} " + Condition switch
     {
         DiskCondition.Full => "is full or cannot be written",
+        DiskCondition.Short => "has too little room for the data",
         DiskCondition.Blocked => $"has blocked that node for {DelayMs} ms",
         _ when IsStuck => $"has not finished a sync for {DelayMs} ms",
         DiskCondition.Lagging => $"is much slower than its peers' (a recent sync or read took {DelayMs} ms)",

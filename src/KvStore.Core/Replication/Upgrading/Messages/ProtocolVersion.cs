@@ -27,6 +27,10 @@ namespace KvStore.Core.Replication.Messages;
 // Until 19:
 // * The idle times and frequencies of restored keys are not sent (RestoredUses), so peers count those keys as new.
 // * Large mutations use Akka.Remote's envelopes instead of direct frames.
+//
+// Until 20:
+// * A node does not know what other files have left of its peers' disks. So it keeps to what is left of its own, and
+//   does not step aside for that. A restart forgets the rooms of absent peers.
 
 /// <summary>
 /// The versions of the protocol between nodes. A version names the messages, stored formats and commands that it adds,
@@ -52,11 +56,14 @@ public static class ProtocolVersion
     /// <summary>Adds exact numbers in JSON, the ACL rule of level default, and conditions of KVDATA PUBLISH.</summary>
     public const byte SafeTogether = 19;
 
+    /// <summary>Adds the room that other files have left on a disk, and <see cref="RoomsItem"/>.</summary>
+    public const byte OneCapacity = 20;
+
     /// <summary>The oldest version that this build speaks. It is active until a cluster agrees on another.</summary>
     public const byte Oldest = RollingUpgrades;
 
     /// <summary>The newest version that this build speaks.</summary>
-    public const byte Newest = SafeTogether;
+    public const byte Newest = OneCapacity;
 }
 
 /// <summary>The protocol versions of one node. Each is at least the one before it.</summary>

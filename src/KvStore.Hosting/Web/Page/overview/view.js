@@ -49,7 +49,7 @@ function warning({ text, action, target }) {
   );
 }
 
-function figuresOf({ commandsPerSecond, processed, data, clients, conflicts, group, groups }) {
+function figuresOf({ commandsPerSecond, processed, data, capacity, clients, conflicts, group, groups }) {
   const figure = (title, value, note) =>
     h(
       "div",
@@ -57,6 +57,12 @@ function figuresOf({ commandsPerSecond, processed, data, clients, conflicts, gro
       h("dt", {}, title),
       h("dd", { class: "value" }, value),
       h("dd", { class: "soft" }, note),
+    );
+  const capacityFigure = () =>
+    figure(
+      "Capacity used",
+      `${Math.floor((100 * capacity.usedBytes) / capacity.bytes)} %`,
+      `of ${size(capacity.bytes)}, by the ${capacity.bound} of ${capacity.node}`,
     );
   const { cold } = data;
   const coldFigures = () => [
@@ -76,6 +82,7 @@ function figuresOf({ commandsPerSecond, processed, data, clients, conflicts, gro
       size(data.bytes),
       data.limitBytes ? `of at most ${size(data.limitBytes)}` : "no limit is set",
     ),
+    ...(capacity.bytes ? [capacityFigure()] : []),
     ...(cold?.limitBytes ? coldFigures() : []),
     figure("Clients", whole(clients.connected), `of at most ${whole(clients.limit)}`),
     figure("Conflicts", whole(conflicts), "concurrent writes lost"),
