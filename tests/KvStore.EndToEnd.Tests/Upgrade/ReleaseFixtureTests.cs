@@ -6,12 +6,13 @@ namespace KvStore.EndToEnd.Tests.Upgrade;
 /// <summary>This build reads the data folders and backups of released builds.</summary>
 public sealed class ReleaseFixtureTests : FixtureSpec
 {
-    private const string Last = "87bdfa80";
+    private const string Last = "5246341e";
 
     public static TheoryData<string> Others =>
     [
         "9f5f7db", "934514a", "format3", "format4", "307deecd", "307deecd-groups", "2706f0e6", "2706f0e6-groups",
-        "c8c52c8c", "c8c52c8c-groups", "cf0850d0", "cf0850d0-groups", "87bdfa80-groups",
+        "c8c52c8c", "c8c52c8c-groups", "cf0850d0", "cf0850d0-groups", "87bdfa80", "87bdfa80-groups",
+        "5246341e-groups",
     ];
 
     [Theory]
@@ -74,6 +75,8 @@ public sealed class ReleaseFixtureTests : FixtureSpec
     [InlineData("cf0850d0-groups")]
     [InlineData("87bdfa80")]
     [InlineData("87bdfa80-groups")]
+    [InlineData("5246341e")]
+    [InlineData("5246341e-groups")]
     [Trait("Category", "Gate")]
     public async Task The_history_in_the_folders_of_a_release_restores_a_past_moment(string release)
     {
@@ -96,7 +99,8 @@ public sealed class ReleaseFixtureTests : FixtureSpec
         var (folder, expected) = await UnpackAsync(release);
         await StartAllAsync(Path.Combine(folder, "data"), expected.Flags);
         await ShouldAllMatchAsync(expected);
-        if (release is "2706f0e6-groups" or "c8c52c8c-groups" or "cf0850d0-groups" or "87bdfa80-groups")
+        if (release is "2706f0e6-groups" or "c8c52c8c-groups" or "cf0850d0-groups" or "87bdfa80-groups"
+            or "5246341e-groups")
             await ShouldHaveSettingsAndPinsAsync();
         return (folder, expected);
     }
