@@ -28,6 +28,7 @@ internal static class KvCommand
     /// <summary>Runs the program and returns its exit code.</summary>
     public static async Task<int> RunAsync(string[] words, Terminal terminal)
     {
+        terminal.Mask = new PasswordMask(words);
         CommandLine line;
         try
         {
@@ -52,6 +53,7 @@ internal static class KvCommand
     {
         try
         {
+            line = await LoneLoginWord.ResolveAsync(line, terminal);
             if (line.Cluster is not null)
                 return await new ClusterCommand(line, terminal).RunAsync();
             if (line.Data is not null)

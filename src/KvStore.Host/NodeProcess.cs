@@ -57,13 +57,13 @@ internal static class NodeProcess
         return new NodePlan(config)
         {
             Admission = PeerAdmission.Of(chosen.Settings, chosen.IsRedis),
-            Warnings = chosen.Warnings,
+            Warnings = [.. chosen.Warnings.Select(Messages.WithoutPasswords)],
             LogsJson = LogFormat.IsJson(config),
             AllowsShutdown = true,
             Import = RedisFiles.ImportAsync,
             Export = RedisFiles.Write,
-            OnWebFailure = static error => Console.Out.WriteLine(
-                $"no web page, metrics or health checks: {error.Message} Set kv.web.port to another port."),
+            OnWebFailure = static error => Console.Out.WriteLine(Messages.WithoutPasswords(
+                $"no web page, metrics or health checks: {error.Message} Set kv.web.port to another port.")),
             Adjust = settings => DescriptorLimit.Fit(settings, Console.Out) with
             {
                 ConfigurationFile = arguments.ConfigFile is { } path ? Path.GetFullPath(path) : null,

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using KvStore;
 using KvStore.Hocon;
 using KvStore.Host;
 using KvStore.Host.Lifetime;
@@ -26,6 +27,7 @@ ParseResult command;
 try
 {
     var (others, redisFlags) = RedisFlags.Extract(args);
+    Messages.Arguments = new PasswordMask(others);
     command = Commands.Create(redisFlags).Parse(others);
 }
 catch (HoconException error)
@@ -33,10 +35,7 @@ catch (HoconException error)
     return await ExitReason.PrintAsync((error.Message, ExitCodes.Configuration));
 }
 if (command.Errors.Count > 0)
-{
-    await Console.Error.WriteLineAsync($"kvstore: {command.Errors[0].Message} (see --help)");
-    return ExitCodes.Configuration;
-}
+    return await ExitReason.PrintAsync(($"{command.Errors[0].Message} (see --help)", ExitCodes.Configuration));
 
 // Signals are handled where there is something to leave in order; the library's own handling would only delay the exit.
 return await command.InvokeAsync(

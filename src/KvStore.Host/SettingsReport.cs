@@ -28,7 +28,7 @@ internal static class SettingsReport
             var config = ConfigurationFactory.ParseString(HostConfiguration.Load(arguments, environment, out var own));
             var ofCapacity = CapacityCheck.Warnings(config);
             foreach (var warning in own.Warnings.Concat(NodeConfiguration.Warnings(config)).Concat(ofCapacity))
-                await Console.Error.WriteLineAsync("warning: " + warning);
+                await Console.Error.WriteLineAsync("warning: " + Messages.WithoutPasswords(warning));
             return ExitCodes.Ok;
         }
         catch (Exception error) when (ExitReason.Explain(error, arguments) is { } explanation)
@@ -67,9 +67,12 @@ internal static class SettingsReport
             if (value is HoconObject { Keys.Count: > 0 } child)
                 Add(settings, child, path + ".");
             else
-                settings.Add((path, IsSecret(path, value) ? "(not shown)" : Text(value), Origin(value.Position)));
+                settings.Add((path, Shown(path, value), Origin(value.Position)));
         }
     }
+
+    private static string Shown(string path, HoconNode value) =>
+        IsSecret(path, value) ? "(not shown)" : Messages.WithoutPasswords(Text(value));
 
     // Users' rules have passwords, a command's new name works like one, and a collector's address may have its token.
     private static bool IsSecret(string path, HoconNode value) =>

@@ -18,6 +18,8 @@ public sealed class RedisCliHabitsTests
     [InlineData("-p 6101 GET a", "localhost:6101", null, "GET a")]
     [InlineData("-h db1 -p 6101 -n 3 GET a", "db1:6101", 3, "GET a")]
     [InlineData("-h leader -p 6101 PING", "leader:6101", null, "PING")]
+    [InlineData("-h sentinel PING", "sentinel:6100", null, "PING")]
+    [InlineData("-h [::1] PING", "[::1]:6100", null, "PING")]
     [InlineData("-p 6101 -h ::1", "[::1]:6101", null, "")]
     [InlineData("-h 10.0.0.5 FOO -n 1", "10.0.0.5:6100", null, "FOO -n 1")]
     [InlineData("--db 2 6101 GET a", "localhost:6101", 2, "GET a")]
@@ -39,14 +41,38 @@ public sealed class RedisCliHabitsTests
 
     [Theory]
     [InlineData("-h")]
-    [InlineData("-h backup")]
-    [InlineData("-h SET")]
+    [InlineData("backup -h")]
+    [InlineData("cluster show -h")]
+    [InlineData("--help backup")]
+    [InlineData("backup folder -h db1 --help")]
+    public void As_the_last_word_the_short_option_asks_for_help(string words) =>
+        CommandLine.Parse(words.Split(' ')).Help.ShouldBeTrue();
+
+    [Theory]
     [InlineData("-h 6100")]
     [InlineData("-h --json")]
+    [InlineData("-h -p 6101 PING")]
+    [InlineData("-h db1:6101 PING")]
+    [InlineData("-h [::1]:6101 PING")]
+    [InlineData("-h /run/kv.sock PING")]
+    [InlineData("backup folder -h  --json")]
     [InlineData("cluster -h show")]
     [InlineData("import -h dump.rdb")]
-    public void Without_a_host_the_short_option_asks_for_help(string words) =>
-        CommandLine.Parse(words.Split(' ')).Help.ShouldBeTrue();
+    public void Before_a_word_that_is_no_host_the_short_option_is_a_usage_error(string words) =>
+        Should.Throw<UsageException>(() => CommandLine.Parse(words.Split(' ')));
+
+    [Fact]
+    public void Every_verb_takes_a_host_before_and_after_it()
+    {
+        foreach (var verb in EveryVerb.Lines("word"))
+        {
+            foreach (var words in (string[][])[["-h", "leader", .. verb], [.. verb, "-h", "leader"]])
+            {
+                var line = CommandLine.Parse(words);
+                (line.Help, line.Endpoint?.ToString()).ShouldBe((false, "leader:6100"), string.Join(' ', words));
+            }
+        }
+    }
 
     [Fact]
     public void A_URL_gives_the_login_and_options_give_what_it_leaves_out()

@@ -32,16 +32,32 @@ internal sealed record CommandLine : ConnectOptions
     /// <summary>What to do with the data, instead of a command; null for one.</summary>
     public DataArguments? Data { get; private init; }
 
+    /// <summary>Whether the user is a URL's only word before the "@", which redis-cli takes for a password.</summary>
+    public bool UserMayBePassword { get; init; }
+
+    /// <summary>Whether <c>--password-file</c> was given.</summary>
+    public bool HasPasswordFile { get; private init; }
+
     private TargetOptions Target { get; init; } = new();
 
     /// <summary>Reads the words behind <c>kv</c>.</summary>
     /// <exception cref="UsageException">The words make no sense.</exception>
     public static CommandLine Parse(ReadOnlySpan<string> words)
     {
+        var line = Read(words);
+        MisplacedServer.Check(line);
+        return line;
+    }
+
+    /// <summary>The same command line for another node.</summary>
+    public CommandLine At(Endpoint endpoint) => this with { Endpoint = endpoint };
+
+    private static CommandLine Read(ReadOnlySpan<string> words)
+    {
         var line = new CommandLine();
         var at = 0;
         for (; at < words.Length && words[at].StartsWith('-'); at++)
-            line = line.HostOrOption(words, ref at, isAfterVerb: false);
+            line = line.Option(words, ref at);
         if (line.Help || line.Version)
             return line;
         if (at < words.Length && ClusterArguments.Begin(words[at..]))
@@ -50,27 +66,6 @@ internal sealed record CommandLine : ConnectOptions
             return line.ParseData(words[at], words[(at + 1)..]).WithoutCommandOptions();
         return line.ParseCommand(words[at..]);
     }
-
-    /// <summary>The same command line for another node.</summary>
-    public CommandLine At(Endpoint endpoint) => this with { Endpoint = endpoint };
-
-    // "-h" also asks for help, as in "kv -h backup" and "kv import -h dump.rdb". Beside "-p" it always names a host.
-    private bool NamesHost(ReadOnlySpan<string> words, int at, bool isAfterVerb)
-    {
-        if (words[at..] is not ["-h", [not '-', ..] host, ..])
-            return false;
-        if (Target.Port is not null || words[at..].Contains("-p"))
-            return true;
-        return !isAfterVerb
-            && !KnownWords.Contain(host)
-            && !host.All(char.IsAsciiDigit)
-            && Uri.CheckHostName(host) != UriHostNameType.Unknown;
-    }
-
-    private CommandLine HostOrOption(ReadOnlySpan<string> words, ref int at, bool isAfterVerb) =>
-        NamesHost(words, at, isAfterVerb) ? WithHost(words[++at]) : Option(words, ref at);
-
-    private CommandLine WithHost(string host) => this with { Target = Target with { Host = host.Trim('[', ']') } };
 
     private CommandLine WithUrl(string url) => this with { Target = Target with { Url = url } };
 
@@ -137,7 +132,7 @@ internal sealed record CommandLine : ConnectOptions
             else if (words[at] == "--yes" && words.Contains("remove"))
                 isConfirmed = true;
             else if (words[at].StartsWith('-'))
-                line = line.HostOrOption(words, ref at, isAfterVerb: true);
+                line = line.Option(words, ref at);
             else
                 plain.Add(words[at]);
         }
@@ -160,7 +155,7 @@ internal sealed record CommandLine : ConnectOptions
             else if (DataArguments.TakeOption(verb, words, ref at) is { } option)
                 options.Add(option);
             else if (words[at].StartsWith('-') && (words[at], verb) is not ("-", "import" or "export"))
-                line = line.HostOrOption(words, ref at, isAfterVerb: true);
+                line = line.Option(words, ref at);
             else
                 plain.Add(words[at]);
         }
@@ -184,7 +179,6 @@ internal sealed record CommandLine : ConnectOptions
         return option switch
         {
             "--user" => Access with { User = value },
-            "--password-file" => Access with { Password = ReadPassword(value) },
             "--cacert" => Access with { Authorities = value },
             "--cert" => Access with { Certificate = value },
             "--key" => Access with { Key = value },
@@ -200,7 +194,9 @@ internal sealed record CommandLine : ConnectOptions
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            throw new UsageException($"--password-file: {error.Message}");
+            // The path may be the password itself.
+            var cause = File.Exists(path) ? error.Message : "there is no such file";
+            throw new UsageException($"--password-file: {cause}");
         }
     }
 
@@ -212,8 +208,12 @@ internal sealed record CommandLine : ConnectOptions
         {
             case "--json":
                 return this with { Json = true };
-            case "--help" or "-h":
+            case "--help":
+            case "-h" when at + 1 == words.Length:
                 return this with { Help = true };
+            case "-h":
+                at++;
+                return this with { Target = Target with { Host = TargetOptions.HostOf(value) } };
             case "--version":
                 return this with { Version = true };
             case "--timeout":
@@ -239,15 +239,23 @@ internal sealed record CommandLine : ConnectOptions
                 return this with { Timeout = Seconds(other[10..]) };
             case var other when other.StartsWith("--at=", StringComparison.Ordinal):
                 return WithNode(other[5..]);
+            case "--password-file":
+                at++;
+                return this with { Access = Access with { Password = ReadPassword(value) }, HasPasswordFile = true };
             case "-a" or "--pass":
                 throw new UsageException(
                     $"give the password in --password-file FILE, or in the variable {AccessOptions.PasswordVariable}");
             case var other when AccessOption(other, value, ref at) is { } access:
                 return this with { Access = access };
             case var other:
-                throw new UsageException($"unknown option '{PasswordMask.Apply(other)}'");
+                throw new UsageException($"unknown option '{PasswordMask.Apply(NameOf(other))}'");
         }
     }
+
+    // The value may be a password, as in -aSECRET.
+    private static string NameOf(string option) => option is ['-', not '-', _, ..] ? $"{option[..2]}..."
+        : option.Split('=', ' ') is [var name, _, ..] ? $"{name}=..."
+        : option;
 
     private CommandLine WithNode(string text)
     {

@@ -149,7 +149,7 @@ internal static class HelpText
                                            (created if missing), or show when certificates expire
 
           --at ENDPOINT      the node for cluster and data verbs: PORT, HOST:PORT or SOCKET (default: localhost:6100)
-          -h HOST, -p PORT   the node, as in redis-cli; after a verb, -h needs -p
+          -h HOST, -p PORT   the node, as in redis-cli
           -u URL             the node, login and database: redis://[USER:PASSWORD@]HOST[:PORT][/DB], or rediss://
           -n N, --db N       the database of commands (default: 0)
           --consistency L    default, one, leader, quorum, all or linearizable (without it: the user's or the node's)
@@ -160,7 +160,7 @@ internal static class HelpText
           --json             print replies as JSON
           --timeout SECONDS  timeout for connecting and for each reply, after a blocking command's own (default: 10)
           --version          print the version
-          --help             print this help
+          --help             print this help; so does -h as the last word
 
         Exit code: 0 success; 1 error reply, nodes differ, doctor found a problem, or a file is corrupt or already
         exists; 2 connection failed; 3 invalid command line.

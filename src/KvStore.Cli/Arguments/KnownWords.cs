@@ -12,10 +12,6 @@ internal static class KnownWords
 
     public static bool IsCommand(string word) => Commands.Contains(word.ToLowerInvariant(), StringComparer.Ordinal);
 
-    /// <summary>Whether the word is a command, a verb or a verb of <c>kv cluster</c>.</summary>
-    public static bool Contain(string word) =>
-        IsCommand(word) || Verbs.Contains(word, StringComparer.Ordinal) || ClusterArguments.Verbs.ContainsKey(word);
-
     public static string? VerbOrCommandLike(string word) => Like(word, Verbs.Concat(Commands));
 
     /// <summary>The command or subcommand that was probably meant, if the error says that it is unknown.</summary>

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using KvStore.Migration.Connections;
 using KvStore.Migration.Errors;
 using KvStore.Migration.Import.Redis;
@@ -17,6 +18,17 @@ internal sealed record TargetOptions
     public int? Database { get; init; }
 
     public static bool IsUrl(string word) => word.Contains("://", StringComparison.Ordinal);
+
+    /// <exception cref="UsageException">It is no host, so neither the resolver nor an error may see it.</exception>
+    public static string HostOf(string text)
+    {
+        var host = text.Trim('[', ']');
+        var isName = host is [not '-', ..] && host.All(static c => char.IsLetterOrDigit(c) || c is '.' or '-' or '_');
+        var isAddress = !text.Contains("]:", StringComparison.Ordinal) && IPAddress.TryParse(host, out _);
+        return isName || isAddress
+            ? host
+            : throw new UsageException("-h takes a host's name or address; give a port with -p, and a URL with -u");
+    }
 
     public static int DatabaseOf(string option, string text) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
@@ -40,6 +52,8 @@ internal sealed record TargetOptions
     private Endpoint Address()
     {
         var standard = ClusterArguments.DefaultEndpoint;
+        if (Port is null && Host!.All(char.IsAsciiDigit))
+            throw new UsageException("-h takes a host's name or address; give a port with -p");
         if (Port is null)
             return standard with { Host = Host! };
         return Port.Length > 0 && Port.All(char.IsAsciiDigit)
@@ -51,8 +65,13 @@ internal sealed record TargetOptions
     private static CommandLine WithUrl(CommandLine line, SourceUrl url)
     {
         var (named, given) = (url.Endpoint.Access, line.Access);
+        var isInDoubt = url.HasLoneUser && !line.HasPasswordFile && named.User != given.User;
+        // Beside --user, the word can only be the password.
+        if (isInDoubt && given.User != "default")
+            (named, isInDoubt) = (named with { User = given.User, Password = named.User }, false);
         return line with
         {
+            UserMayBePassword = isInDoubt,
             Endpoint = url.Endpoint,
             Database = line.Database ?? (url.Database is 0 ? null : url.Database),
             Access = named with

@@ -1,4 +1,3 @@
-using KvStore.Cli.Arguments;
 using KvStore.Migration.Errors;
 
 namespace KvStore.Cli.Export;

@@ -101,6 +101,7 @@ internal sealed class GroupRunner(CommandLine line, Terminal terminal)
         {
             Prompt = terminal.Prompt,
             Pause = terminal.Pause,
+            Mask = terminal.Mask,
         };
         try
         {

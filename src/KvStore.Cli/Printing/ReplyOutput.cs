@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Text;
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Errors;
 using KvStore.Client;
@@ -19,10 +20,11 @@ internal static class ReplyOutput
             new OutlinePrinter(showsEmpty: terminal.IsInteractive).Write(text, reply);
         else
             ReplyPrinter.Write(text, reply);
+        var bytes = reply.IsError ? WithoutPasswords(text.WrittenSpan, terminal) : text.WrittenSpan;
         if (reply.IsError && !line.Json)
-            terminal.WriteError(text.WrittenSpan);
+            terminal.WriteError(bytes);
         else
-            terminal.WriteOutput(text.WrittenSpan);
+            terminal.WriteOutput(bytes);
         return reply.IsError ? ExitCode.ErrorReply : ExitCode.Ok;
     }
 
@@ -39,6 +41,14 @@ internal static class ReplyOutput
         else
             terminal.Suggest(KnownWords.CommandLike(command, reply.ToString()));
         return exitCode;
+    }
+
+    // A server quotes the words that it does not understand. Other errors keep their bytes, which need not be UTF-8.
+    private static ReadOnlySpan<byte> WithoutPasswords(ReadOnlySpan<byte> error, Terminal terminal)
+    {
+        var text = Encoding.UTF8.GetString(error);
+        var shown = terminal.Mask.Hide(text);
+        return shown == text ? error : Encoding.UTF8.GetBytes(shown);
     }
 
     private static string? HintFor(string error, IReadOnlyList<byte[]> command) =>

@@ -36,6 +36,9 @@ internal sealed class Terminal(Stream input, Stream output, Stream error)
     /// <summary>Runs an action before Ctrl-C ends the process, until the result is disposed.</summary>
     public Func<Action, IDisposable?> OnInterrupt { get; init; } = static _ => null;
 
+    /// <summary>Hides the command line's passwords in errors, warnings and notes.</summary>
+    public PasswordMask Mask { get; set; } = PasswordMask.None;
+
     public void WriteLine(string line) => WriteOutput(Printable(line));
 
     public void WriteOutput(ReadOnlySpan<byte> bytes)
@@ -44,7 +47,7 @@ internal sealed class Terminal(Stream input, Stream output, Stream error)
         Output.Flush();
     }
 
-    public void WriteError(string line) => WriteError(Printable(line));
+    public void WriteError(string line) => WriteError(Printable(Mask.Hide(line)));
 
     public void WriteError(ReadOnlySpan<byte> bytes)
     {

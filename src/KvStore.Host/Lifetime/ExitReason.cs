@@ -17,7 +17,7 @@ internal static class ExitReason
     {
         try
         {
-            await Console.Error.WriteLineAsync(Prefix + end.Text);
+            await Console.Error.WriteLineAsync(Prefix + Messages.WithoutPasswords(end.Text));
         }
         catch (IOException)
         {

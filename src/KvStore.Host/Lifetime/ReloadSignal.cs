@@ -25,7 +25,7 @@ internal sealed class ReloadSignal : IDisposable
         var said = Reload?.Invoke() ?? "the configuration will be read when the node starts";
         try
         {
-            Console.Out.WriteLine(said);
+            Console.Out.WriteLine(Messages.WithoutPasswords(said));
         }
         catch (IOException)
         {

@@ -39,7 +39,11 @@ internal sealed record Endpoint(string Host, int Port)
             && IPAddress.TryParse(first, out var ip)
             && ip.AddressFamily == AddressFamily.InterNetworkV6;
         if (colon >= 0 && !isBareIPv6 && !first.EndsWith(']'))
-            return new Endpoint(HostOf(first[..colon], first), PortOf(first[(colon + 1)..]));
+        {
+            // The port is checked first, since an error about the host would quote the password in ":password".
+            var port = PortOf(first[(colon + 1)..]);
+            return new Endpoint(HostOf(first[..colon], first), port);
+        }
         if (words.Length < 2 || words[1].Length == 0 || words[1].AsSpan().ContainsAnyExceptInRange('0', '9'))
             throw new UsageException(
                 $"'{first}' has no port: write {first} 6100, or {(isBareIPv6 ? $"[{first}]" : first)}:6100");

@@ -155,8 +155,9 @@ internal sealed class NodeConnection : IDisposable
                 { } password when password.Trim() != password => " The password begins or ends with white space.",
                 _ => "",
             };
-            throw new NoConnectionException(
-                $"{endpoint} rejected the login of '{endpoint.Access.User}': {error.Message}{hint}");
+            // A rejected name may be a misplaced password.
+            var user = endpoint.Access.User == "default" ? "'default'" : "the given user";
+            throw new NoConnectionException($"{endpoint} rejected the login of {user}: {error.Message}{hint}");
         }
         catch (Exception error) when (error is KvException or TimeoutException)
         {

@@ -1,0 +1,96 @@
+using System.Text.RegularExpressions;
+
+namespace KvStore;
+
+/// <summary>
+/// Keeps passwords out of a program's messages. Any error may quote a misplaced argument, also one from a library or a
+/// server, so messages are filtered where they are printed. A password is recognized by its surroundings:
+/// <code>
+/// scheme "://" login "@"     [ user ] ":" password "@"     name "=" password     option " " password
+/// </code>
+/// </summary>
+internal sealed partial class PasswordMask
+{
+    private const string Stars = "***";
+    private const int TimeoutMs = 10_000;
+    private const RegexOptions Syntax =
+        RegexOptions.IgnoreCase | RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture;
+
+    private const string SecretName = "(pas+(w(or|ro|o|r)?d)?|pwd|secret|auth|token)";
+
+    // The name of an actor system is no login.
+    private const string AkkaPrefix = @"akka[.\w]*://[\w-]+@";
+    private const string NotAkka = $"((?!{AkkaPrefix}).)";
+
+    private static readonly string[] Signs = ["@", "password=", "://", "redis:", "rediss:", "valkey:", "valkeys:"];
+
+    // Longest first, since one may contain another.
+    private readonly List<(string Typed, string Shown)> _parts;
+    private readonly List<string> _optionValues;
+
+    /// <summary>Finds the passwords in a command line.</summary>
+    public PasswordMask(IReadOnlyList<string> words)
+    {
+        _parts =
+        [
+            .. words.SelectMany(static word => Passwords.Matches(word))
+                .Where(static match => match.Groups["secret"].Success)
+                .Select(static match => (match.Value, Shown(match)))
+                .OrderByDescending(static part => part.Value.Length),
+        ];
+        _optionValues = [.. words.Skip(1).Where((word, before) => word.Length > 0 && IsPasswordOption(words[before]))];
+    }
+
+    public static PasswordMask None { get; } = new([]);
+
+    // A login extends to the last "@", since people do not escape passwords. A URL may lack its host.
+    [GeneratedRegex(
+        $"""
+        {AkkaPrefix}
+        | (?<=(redis|valkey)s?:/+(?!/)) (?<secret>.+) (?<after>@)
+        | (?<=\w\w:/+(?!/)) (?<secret>[^/]+?|[^/:]*:{NotAkka}*) (?<after>@) (?!{NotAkka}*@)
+        | (?<=(redis|valkey)s?://[^/:@\[]*) (?<before>:) (?![0-9]+\b) (?<secret>[^@]+) $
+        | (?<before>{SecretName}\ ?=\ ?) (?<secret>[^…].*)
+        | (?<before>:) (?![/\\]) (?<secret>{NotAkka}+) (?<after>@)
+        """,
+        Syntax | RegexOptions.Singleline,
+        TimeoutMs)]
+    private static partial Regex Passwords { get; }
+
+    [GeneratedRegex($@"^( -a | (--?|kv\.|akka\.) [\w.-]*? {SecretName} =? )$", Syntax, TimeoutMs)]
+    private static partial Regex PasswordOption { get; }
+
+    [GeneratedRegex(@"[^\s'""]+", Syntax, TimeoutMs)]
+    private static partial Regex Word { get; }
+
+    /// <summary>Whether the word has a password in one of the forms above.</summary>
+    public static bool HasPassword(string word) =>
+        Passwords.Matches(word).Any(static match => match.Groups["secret"].Success);
+
+    public static bool MayHavePassword(string word) =>
+        Array.Exists(Signs, part => word.Contains(part, StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>The word as an error may quote it. Any part of a mistyped URL may be the password.</summary>
+    public static string Apply(string word) => MayHavePassword(word) ? "<hidden: it may contain a password>" : word;
+
+    /// <summary>Hides whatever looks like a password. Not for text with keys, such as user:ann@shop.</summary>
+    public static string HideAny(string text) => Word.Replace(text, static word => Passwords.Replace(word.Value, Shown));
+
+    /// <summary>Hides the passwords of the command line.</summary>
+    public string Hide(string message)
+    {
+        foreach (var (typed, shown) in _parts)
+            message = message.Replace(typed, shown, StringComparison.Ordinal);
+        foreach (var value in _optionValues)
+        {
+            var asWord = $@"(?<![\w-]){Regex.Escape(value)}(?![\w-])";
+            message = Regex.Replace(message, asWord, Stars, RegexOptions.None, TimeSpan.FromMilliseconds(TimeoutMs));
+        }
+        return message;
+    }
+
+    private static bool IsPasswordOption(string word) => PasswordOption.IsMatch(word);
+
+    private static string Shown(Match match) =>
+        match.Groups["secret"].Success ? $"{match.Groups["before"]}{Stars}{match.Groups["after"]}" : match.Value;
+}

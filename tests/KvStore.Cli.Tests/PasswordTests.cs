@@ -1,0 +1,140 @@
+using KvStore.Cli.Arguments;
+using KvStore.Cli.Errors;
+using KvStore.Cli.Printing;
+using KvStore.Cli.Sessions;
+using KvStore.Cli.Tests.Import;
+using KvStore.Migration.Connections;
+using KvStore.Migration.Errors;
+
+namespace KvStore.Cli.Tests;
+
+public sealed class PasswordTests : IDisposable
+{
+    private const string Secret = "hunter2";
+
+    private static readonly string[] Options =
+    [
+        "-h", "-p", "-u", "-n", "-a", "--at", "--db", "--timeout", "--consistency", "--user", "--password-file",
+        "--cacert", "--cert", "--key", "--pass", "--unknown",
+    ];
+
+    private readonly StoreServer _server = new();
+
+    public PasswordTests()
+    {
+        // Every verb ends at its first request, with an error that quotes it as a server's errors do.
+        _server.Intercept = static words => words[0] == "HELLO"
+            ? "-WRONGPASS invalid username-password pair\r\n"
+            : $"-ERR unknown command {string.Join(' ', words.Select(static word => $"'{word}'"))}\r\n";
+        _server.AllowAnotherConnection();
+    }
+
+    private string Address => $"127.0.0.1:{_server.Port}";
+
+    public void Dispose() => _server.Dispose();
+
+    [Theory]
+    [InlineData("redis://:hunter2@HOST")]
+    [InlineData("redis://hunter2@HOST")]
+    [InlineData("valkey://ann:a@b/hunter2//c d@HOST/0")]
+    [InlineData("redis://a/hunter2@HOST")]
+    [InlineData("redis://ann:hunter2@HOST/x")]
+    [InlineData("redis://ann:hunter2")]
+    [InlineData("redis:/:hunter2@HOST")]
+    [InlineData("reddis://ann:hunter2@HOST")]
+    [InlineData("https://hunter2@HOST")]
+    [InlineData("s3://ann:hunter2@HOST/prefix")]
+    [InlineData("ann:hunter2@HOST")]
+    [InlineData("redis://HOST?password=hunter2")]
+    [InlineData("HOST,password=hunter2,ssl=false")]
+    public async Task No_verb_or_option_prints_the_password_of_an_address(string form)
+    {
+        var word = form.Replace("HOST", Address, StringComparison.Ordinal);
+
+        foreach (var words in EveryVerb.WithWordAnywhere(word))
+            await ShouldKeepSecretAsync([.. words, "--at", Address]);
+        foreach (var option in Options)
+        {
+            var namesServer = option is "-u" or "--at";
+            string[] port = namesServer ? [] : ["-p", $"{_server.Port}"];
+            await ShouldKeepSecretAsync([option, word, .. port, "PING"]);
+            await ShouldKeepSecretAsync(["doctor", option, word, .. port]);
+            await ShouldKeepSecretAsync(["doctor", $"{option}={word}", .. port]);
+        }
+        await ShouldKeepSecretAsync([word, "PING"]);
+        await ShouldKeepSecretAsync([Address, word]);
+        await ShouldKeepSecretAsync(["--json", Address, "PING", word]);
+    }
+
+    [Theory]
+    [InlineData("-ahunter2 HOST PING")]
+    [InlineData("--pass=hunter2 HOST PING")]
+    [InlineData("--password-file hunter2 HOST PING")]
+    [InlineData("HOST -a hunter2 PING")]
+    [InlineData("HOST PING --password hunter2")]
+    [InlineData("--user hunter2 redis://:other@HOST PING")]
+    [InlineData(":hunter2 PING")]
+    public Task A_misplaced_password_is_not_printed(string words) =>
+        ShouldKeepSecretAsync(words.Replace("HOST", Address, StringComparison.Ordinal).Split(' '));
+
+    [Theory]
+    [InlineData("backup backups/10:00@n1")]
+    [InlineData("backup ann@n1")]
+    [InlineData(@"backup C:\Users\ann@shop\backup")]
+    [InlineData("backup s3://bucket/10:00@n1")]
+    [InlineData("cluster join akka.tcp://kvstore@10.0.0.5:4053")]
+    [InlineData("cluster join kvstore@10.0.0.5:4053")]
+    [InlineData("export --match user:ann@*")]
+    [InlineData("watch redis://")]
+    public void Paths_keys_and_cluster_addresses_are_not_taken_for_logins(string words) =>
+        Should.NotThrow(() => CommandLine.Parse(words.Split(' ')));
+
+    [Fact]
+    public void A_URL_is_not_taken_for_the_folder_of_a_backup() =>
+        Should.Throw<UsageException>(() => CommandLine.Parse(["backup", "redis://db1"])).Message.ShouldContain("-u URL");
+
+    [Theory]
+    [InlineData("+OK\r\n", "default", "word")]
+    [InlineData("-WRONGPASS invalid username-password pair\r\n", "word", "variable")]
+    [InlineData("-ERR AUTH <password> called without any password configured\r\n", "word", "variable")]
+    public async Task Beside_the_variable_a_lone_word_is_the_password_if_the_server_accepts_it(
+        string reply, string user, string password)
+    {
+        List<string> sent = [];
+        _server.Intercept = words =>
+        {
+            sent.Add(string.Join(' ', words));
+            return words[0] == "AUTH" ? reply : null;
+        };
+        using var error = new MemoryStream();
+
+        var line = await LoneLoginWord.ResolveAsync(LoneWord("default"), new Terminal(Stream.Null, Stream.Null, error));
+
+        (line.Endpoint!.Access.User, line.Endpoint.Access.Password).ShouldBe((user, password));
+        sent.Where(static request => request.Contains("word", StringComparison.Ordinal)).ShouldBe(["AUTH word"]);
+        (error.Length > 0).ShouldBe(user == "word");
+    }
+
+    [Theory]
+    [InlineData("ann", "word")]
+    [InlineData("word", "variable")]
+    public void Beside_another_user_a_lone_word_is_the_password(string user, string password)
+    {
+        var line = LoneWord(user);
+
+        (line.Access.User, line.Access.Password, line.UserMayBePassword).ShouldBe((user, password, false));
+    }
+
+    private CommandLine LoneWord(string user) => new TargetOptions { Url = $"redis://word@{Address}" }
+        .ApplyTo(new CommandLine { Access = new AccessOptions { User = user, Password = "variable" } });
+
+    private async Task ShouldKeepSecretAsync(string[] words)
+    {
+        var kv = new KvRun();
+
+        var exitCode = await kv.RunAsync(words);
+
+        (kv.Output + kv.Error).ShouldNotContain(Secret, customMessage: string.Join(' ', words));
+        exitCode.ShouldNotBe(ExitCode.Ok, string.Join(' ', words));
+    }
+}
