@@ -166,6 +166,46 @@ def values(api, pods):
     yield "a new installation finds the data and the secrets of an uninstalled one"
 
 
+def volumes(api, pods):
+    release = Release(pods)
+
+    def sizes():
+        return [s["spec"]["volumeClaimTemplates"][0]["spec"]["resources"]["requests"]["storage"]
+                for s in api.list("statefulsets", "apis/apps").values()]
+
+    for assignments, size in [("memory=1g", "10Gi"), ("memory=8g", "97Gi"), ("memory=8g,storage.size=0.04T", "0.04T"),
+                              ("memory=8g,storage.size=10Gi,storage.allowSmall=true", "10Gi")]:
+        expect_in(api.helm("template", CHART, "--set", assignments), f"{{storage: {size}}}")
+    yield "the volume follows from the memory"
+    expect_in(release.set("memory=8g,storage.size=32Gi", fails=True), "only 8142m of data fit")
+    yield "a volume that is too small for the memory is refused"
+    # The last chart whose volumes ignore the memory.
+    run("git", "-C", ROOT, "archive", "-o", pods.work / "old.tar", "5246341e:ops/helm/kvstore")
+    shutil.unpack_archive(pods.work / "old.tar", pods.work / "old")
+    unchanged = "image.tag=latest,nodes=1,memory=8g"
+    api.helm("install", "kvstore", pods.work / "old", "--set", unchanged)
+    release.settle(1)
+    release.write_keys()
+    for reuse in ("--reuse-values", "--reset-values"):
+        notes = api.helm("upgrade", "kvstore", CHART, TIMEOUT, reuse, "--set", unchanged)
+        expect_in(notes, "WARNING: memory is 8g, but only 2510m of data fit into a volume of 10Gi")
+        expect(sizes(), ["10Gi"])
+    yield "an installation of 0.7.0 keeps its small volumes, with a warning"
+    expect_in(release.set("memory=9g", fails=True), "only 2510m of data fit")
+    expect_in(release.set("storage.size=97Gi", fails=True), "has volumes of 10Gi")
+    yield "more memory and another size are refused with the remedy"
+    release.settle(1)
+    before = release.processes()
+    # No driver could enlarge the claims here, so this is the rest of the manual's procedure.
+    api.kubectl("delete", "statefulset", "-l", "app=kvstore", "--cascade=orphan")
+    expect("WARNING" in release.set("storage.size=97.5Gi,founders=0"), False)
+    release.settle(1)
+    expect((sizes(), release.processes()), (["99840Mi"], before))
+    release.set("nodes=1")
+    release.read_keys()
+    yield "the StatefulSet gets a larger size without a restart, and can be upgraded again"
+
+
 def scaling(api, pods):
     release = Release(pods)
     release.set("image.tag=latest,nodes=1,level=linearizable")
@@ -332,7 +372,7 @@ def make_images(work):
 
 
 def main():
-    known = {scenario.__name__: scenario for scenario in (values, scaling, tls, groups, manifests, adoption)}
+    known = {scenario.__name__: scenario for scenario in (values, volumes, scaling, tls, groups, manifests, adoption)}
     chosen = [known[name] for name in sys.argv[1:] or known]
     work, network = pathlib.Path(tempfile.mkdtemp(prefix="kv-kubernetes-")), Network(ADDRESSES)
     network.enter(0)

@@ -27,9 +27,13 @@ resources:
   # The container's request and limit. If empty, it is derived from `memory`: 3Gi for 1g.
   memory: ""
 
-# Each node's volume. Kubernetes refuses to change these after the installation.
+# Each node's volume. An upgrade does not change these; docs/operations/kubernetes.md says how to enlarge it.
 storage:
-  size: 10Gi
+  # If empty, it is derived from `memory`: 10Gi up to 1g, and about twelve times `memory` above. Set it if you use
+  # valuesInMemory, since the data can then exceed `memory`.
+  size: ""
+  # Whether to accept a volume of less than four times `memory`, which limits the data before `memory` does.
+  allowSmall: false
   # If empty, the default class.
   className: ""
 

@@ -5,13 +5,14 @@
 {{- $all := printf "{app: %s}" $app }}
 {{- $own := ternary (printf "{app: %s, group: %s}" $app $group) $all $named }}
 {{- $first := eq $index 0 }}
+{{- $name := ternary $app (print $app "-" $group) $first }}
 {{- $backsUp := and $first $.Values.backups.volume }}
 {{- with $ }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ $app }}{{ if not $first }}-{{ $group }}{{ end }}
+  name: {{ $name }}
   labels: {{ $all }}
 spec:
   serviceName: {{ $app }}-nodes
@@ -141,6 +142,6 @@ spec:
         storageClassName: {{ quote . }}
         {{- end }}
         resources:
-          requests: {storage: {{ .Values.storage.size }}}
+          requests: {storage: {{ include "kvstore.volume" (dict "root" . "name" $name) }}}
 {{- end }}
 {{- end }}
