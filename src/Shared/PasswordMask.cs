@@ -9,10 +9,15 @@ namespace KvStore;
 /// scheme "://" login "@"     [ user ] ":" password "@"     name "=" password     option " " password
 /// </code>
 /// </summary>
-internal sealed partial class PasswordMask
+/// <param name="words">The command line.</param>
+internal sealed partial class PasswordMask(IReadOnlyList<string> words)
 {
     private const string Stars = "***";
     private const int TimeoutMs = 10_000;
+
+    /// <summary>Room for a URL with a cloud's access token. A longer word is data, and slow to search.</summary>
+    private const int MaxWordChars = 4096;
+
     private const RegexOptions Syntax =
         RegexOptions.IgnoreCase | RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture;
 
@@ -24,23 +29,6 @@ internal sealed partial class PasswordMask
 
     private static readonly string[] Signs = ["@", "password=", "://", "redis:", "rediss:", "valkey:", "valkeys:"];
 
-    // Longest first, since one may contain another.
-    private readonly List<(string Typed, string Shown)> _parts;
-    private readonly List<string> _optionValues;
-
-    /// <summary>Finds the passwords in a command line.</summary>
-    public PasswordMask(IReadOnlyList<string> words)
-    {
-        _parts =
-        [
-            .. words.SelectMany(static word => Passwords.Matches(word))
-                .Where(static match => match.Groups["secret"].Success)
-                .Select(static match => (match.Value, Shown(match)))
-                .OrderByDescending(static part => part.Value.Length),
-        ];
-        _optionValues = [.. words.Skip(1).Where((word, before) => word.Length > 0 && IsPasswordOption(words[before]))];
-    }
-
     public static PasswordMask None { get; } = new([]);
 
     // A login extends to the last "@", since people do not escape passwords. A URL may lack its host.
@@ -49,7 +37,7 @@ internal sealed partial class PasswordMask
         {AkkaPrefix}
         | (?<=(redis|valkey)s?:/+(?!/)) (?<secret>.+) (?<after>@)
         | (?<=\w\w:/+(?!/)) (?<secret>[^/]+?|[^/:]*:{NotAkka}*) (?<after>@) (?!{NotAkka}*@)
-        | (?<=(redis|valkey)s?://[^/:@\[]*) (?<before>:) (?![0-9]+\b) (?<secret>[^@]+) $
+        | (?<before>:) (?<=(redis|valkey)s?://[^/:@\[]*:) (?![0-9]+\b) (?<secret>[^@]+) $
         | (?<before>{SecretName}\ ?=\ ?) (?<secret>[^…].*)
         | (?<before>:) (?![/\\]) (?<secret>{NotAkka}+) (?<after>@)
         """,
@@ -64,8 +52,7 @@ internal sealed partial class PasswordMask
     private static partial Regex Word { get; }
 
     /// <summary>Whether the word has a password in one of the forms above.</summary>
-    public static bool HasPassword(string word) =>
-        Passwords.Matches(word).Any(static match => match.Groups["secret"].Success);
+    public static bool HasPassword(string word) => PasswordsIn(word).Any();
 
     public static bool MayHavePassword(string word) =>
         Array.Exists(Signs, part => word.Contains(part, StringComparison.OrdinalIgnoreCase));
@@ -74,20 +61,25 @@ internal sealed partial class PasswordMask
     public static string Apply(string word) => MayHavePassword(word) ? "<hidden: it may contain a password>" : word;
 
     /// <summary>Hides whatever looks like a password. Not for text with keys, such as user:ann@shop.</summary>
-    public static string HideAny(string text) => Word.Replace(text, static word => Passwords.Replace(word.Value, Shown));
+    public static string HideAny(string text) => Word.Replace(
+        text, static word => word.Length > MaxWordChars ? word.Value : Passwords.Replace(word.Value, Shown));
 
     /// <summary>Hides the passwords of the command line.</summary>
     public string Hide(string message)
     {
-        foreach (var (typed, shown) in _parts)
-            message = message.Replace(typed, shown, StringComparison.Ordinal);
-        foreach (var value in _optionValues)
+        // Longest first, since one may contain another.
+        foreach (var match in words.SelectMany(PasswordsIn).OrderByDescending(static match => match.Length))
+            message = message.Replace(match.Value, Shown(match), StringComparison.Ordinal);
+        foreach (var value in words.Skip(1).Where((word, before) => word.Length > 0 && IsPasswordOption(words[before])))
         {
             var asWord = $@"(?<![\w-]){Regex.Escape(value)}(?![\w-])";
             message = Regex.Replace(message, asWord, Stars, RegexOptions.None, TimeSpan.FromMilliseconds(TimeoutMs));
         }
         return message;
     }
+
+    private static IEnumerable<Match> PasswordsIn(string word) =>
+        word.Length > MaxWordChars ? [] : Passwords.Matches(word).Where(static match => match.Groups["secret"].Success);
 
     private static bool IsPasswordOption(string word) => PasswordOption.IsMatch(word);
 

@@ -14,7 +14,7 @@ internal static class EveryVerb
             yield return [verb, .. Enumerable.Repeat(word, verb == "restore" ? 1 : syntax.Least)];
     }
 
-    /// <summary>Each verb with <paramref name="word"/> in each place: as an argument, and as an option's value.</summary>
+    /// <summary>Each verb with <paramref name="word"/> as an argument, and as each option's value.</summary>
     public static IEnumerable<string[]> WithWordAnywhere(string word)
     {
         foreach (var verb in ClusterArguments.Verbs.Keys)

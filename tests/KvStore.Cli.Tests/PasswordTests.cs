@@ -90,8 +90,19 @@ public sealed class PasswordTests : IDisposable
         Should.NotThrow(() => CommandLine.Parse(words.Split(' ')));
 
     [Fact]
+    public async Task An_error_about_a_large_value_is_printed_unchanged()
+    {
+        var value = string.Concat(Enumerable.Repeat("a:b@", 5000));
+
+        (await _server.Kv.RunAsync(Address, "SET", "a", value)).ShouldBe(ExitCode.ErrorReply);
+
+        _server.Kv.Error.ShouldContain(value);
+    }
+
+    [Fact]
     public void A_URL_is_not_taken_for_the_folder_of_a_backup() =>
-        Should.Throw<UsageException>(() => CommandLine.Parse(["backup", "redis://db1"])).Message.ShouldContain("-u URL");
+        Should.Throw<UsageException>(() => CommandLine.Parse(["backup", "redis://db1"]))
+            .Message.ShouldContain("-u URL");
 
     [Theory]
     [InlineData("+OK\r\n", "default", "word")]

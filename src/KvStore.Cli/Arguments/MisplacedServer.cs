@@ -10,6 +10,7 @@ internal static class MisplacedServer
 {
     private static readonly string[] Schemes = ["redis://", "rediss://", "valkey://", "valkeys://"];
 
+    /// <summary>Checks every file and name of a command line.</summary>
     /// <exception cref="UsageException">The line has one.</exception>
     public static void Check(CommandLine line)
     {

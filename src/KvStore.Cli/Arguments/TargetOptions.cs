@@ -19,6 +19,7 @@ internal sealed record TargetOptions
 
     public static bool IsUrl(string word) => word.Contains("://", StringComparison.Ordinal);
 
+    /// <summary>The value of <c>-h</c>, without the brackets of an IPv6 address.</summary>
     /// <exception cref="UsageException">It is no host, so neither the resolver nor an error may see it.</exception>
     public static string HostOf(string text)
     {
