@@ -33,11 +33,12 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
             ["--follow", "--finish"],
             ["--force"],
             ["--replace"],
+            ["--as-strings"],
             ["--header", "--no-header"],
             ["--trim", "--no-trim"],
             ["--quotes", "--no-quotes"])
         {
-            Options = ["--format", "--db", "--delimiter", "--skip-lines", "--encoding", "--columns"],
+            Options = ["--format", "--db", "--delimiter", "--skip-lines", "--encoding", "--columns", "--ttl-unit"],
         },
         ["export"] = new(
             0, 1, "[FILE]", ["--with-json"], ["--with-modules"], ["--no-functions"], ["--follow", "--finish"],

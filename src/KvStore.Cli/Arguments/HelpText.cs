@@ -88,6 +88,8 @@ internal static class HelpText
             --format NAME                  rdb, aof, jsonl, csv or commands, if the file does not show it
             --encoding NAME                of a text file that is neither UTF-8 nor UTF-16, such as windows-1252
             --columns KEY,VALUE[,TTL]      the columns of a CSV file to import, by name or number
+            --ttl-unit UNIT                ms, seconds, minutes, hours, days, weeks or unix, if import asks for it
+            --as-strings                   import CSV rows as strings although a column names another type
             --header, --no-header, --trim, --no-trim, --quotes, --no-quotes, --delimiter CHARACTER|tab, --skip-lines N
                                            the layout of a CSV file; use them if import asks for them
             --follow                       copy a server into an empty cluster, then apply its writes as a replica does

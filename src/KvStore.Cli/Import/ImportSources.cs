@@ -15,7 +15,7 @@ internal static class ImportSources
     private static readonly string[] CsvOnly =
     [
         "--header", "--no-header", "--trim", "--no-trim", "--quotes", "--no-quotes", "--delimiter", "--skip-lines",
-        "--columns",
+        "--columns", "--ttl-unit", "--as-strings",
     ];
 
     /// <summary>True for a URL of any scheme, so that no error quotes its password as the name of a file.</summary>
@@ -143,6 +143,11 @@ internal static class ImportSources
             delimiter, Choice("header"), Choice("trim"), Choice("quotes"), data.Number("--skip-lines") ?? 0)
         {
             Columns = columns,
+            TtlUnit = data.Options["--ttl-unit"].Select(TtlUnitOf).LastOrDefault(),
+            AsStrings = data.Flags.Contains("--as-strings"),
         };
     }
+
+    private static ExpiryName TtlUnitOf(string text) =>
+        ExpiryName.OfOption(text) ?? throw new UsageException($"--ttl-unit takes {ExpiryName.Units}, not '{text}'");
 }

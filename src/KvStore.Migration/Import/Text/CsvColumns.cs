@@ -6,30 +6,45 @@ namespace KvStore.Migration.Import.Text;
 /// <summary>The columns of a CSV file that are imported. The first is 0.</summary>
 /// <param name="Key">The column of the keys.</param>
 /// <param name="Value">The column of the values.</param>
-/// <param name="Ttl">The column of the times to live, if there is one.</param>
 /// <param name="Count">The columns of the table. A row with more has a delimiter that should have been quoted.</param>
-internal sealed record CsvColumns(int Key, int Value, int? Ttl, int Count)
+internal sealed record CsvColumns(int Key, int Value, int Count)
 {
-    /// <summary>A thousand years. Later deadlines are reserved.</summary>
-    private const long MaxTtlMs = 1000L * 365 * 24 * 3600 * 1000;
+    private static readonly string[] TypeColumnNames = ["type", "keytype", "valuetype", "datatype", "redistype"];
 
-    public static CsvColumns Two { get; } = new(Key: 0, Value: 1, Ttl: null, Count: 2);
+    // Any other word, such as "admin", is an application's data.
+    private static readonly HashSet<string>.AlternateLookup<ReadOnlySpan<char>> OtherTypes = new HashSet<string>(
+        [
+            "hash", "list", "set", "zset", "sortedset", "sorted set", "sorted_set", "stream", "vectorset", "json",
+            "ReJSON-RL", "MBbloom--", "MBbloomCF", "CMSk-TYPE", "TopK-TYPE", "TDIS-TYPE", "TSDB-TYPE",
+        ],
+        StringComparer.OrdinalIgnoreCase).GetAlternateLookup<ReadOnlySpan<char>>();
 
-    /// <summary>The unit of <see cref="Ttl"/>.</summary>
-    public int TtlUnitMs { get; init; } = 1000;
+    public static CsvColumns Two { get; } = new(Key: 0, Value: 1, Count: 2);
+
+    /// <summary>The column of the expiry times, if there is one.</summary>
+    public ExpiryColumn? Expiry { get; private init; }
+
+    private (int Index, string Name)[] Types { get; init; } = [];
 
     /// <summary>The columns that a header calls key and value; null if the row is no such header.</summary>
-    public static CsvColumns? OfHeader(string[] cells)
+    public static CsvColumns? OfHeader(string[] cells, ExpiryName? unit = null)
     {
         var key = Array.FindIndex(cells, static cell => CsvLayout.IsName(cell, "key"));
         var value = Array.FindIndex(cells, static cell => CsvLayout.IsName(cell, "value"));
-        var ttl = Array.FindIndex(cells, static cell => UnitOf(cell) is not null);
-        return key < 0 || value < 0 ? null : Create(cells, key, value, ttl < 0 ? null : ttl);
+        if (key < 0 || value < 0)
+            return null;
+        // Of several such columns, a plain time to live leaves the least to guess.
+        var expiry = Enumerable.Range(0, cells.Length)
+            .Select(index => (Index: index, Name: ExpiryName.Of(cells[index])))
+            .Where(static column => column.Name.IsAboutKey)
+            .OrderBy(static column => (column.Name.HasUnknownUnit, column.Name.Kind))
+            .Select(column => ExpiryColumn.Of(cells, column.Index, unit, isChosen: false));
+        return Create(cells, key, value, expiry.FirstOrDefault());
     }
 
     /// <summary>The columns of <c>--columns</c>, by their numbers or by their names in the first row.</summary>
     /// <exception cref="DamagedInputException">The row has no such column.</exception>
-    public static CsvColumns Choose(IReadOnlyList<string> choices, string[] cells, long line)
+    public static CsvColumns Choose(IReadOnlyList<string> choices, string[] cells, long line, ExpiryName? unit)
     {
         int Find(string choice)
         {
@@ -38,7 +53,9 @@ internal sealed record CsvColumns(int Key, int Value, int? Ttl, int Count)
             return index >= 0 && index < cells.Length ? index : throw DamagedInputException.AtLine(
                 line, $"there is no column '{choice}'; --columns takes names of this row, or 1 to {cells.Length}");
         }
-        return Create(cells, Find(choices[0]), Find(choices[1]), choices.Count > 2 ? Find(choices[2]) : null);
+        var (key, value) = (Find(choices[0]), Find(choices[1]));
+        var expiry = choices.Count > 2 ? ExpiryColumn.Of(cells, Find(choices[2]), unit, isChosen: true) : null;
+        return Create(cells, key, value, expiry);
     }
 
     /// <summary>Null if the choice is a name.</summary>
@@ -47,37 +64,35 @@ internal sealed record CsvColumns(int Key, int Value, int? Ttl, int Count)
 
     /// <summary>The names of a header's columns that are not imported.</summary>
     public IEnumerable<string> Ignored(string[] header) =>
-        header.Where((name, i) => i != Key && i != Value && i != Ttl && name.Trim().Length > 0);
+        header.Where((name, i) => i != Key && i != Value && i != Expiry?.Index && name.Trim().Length > 0);
 
-    /// <summary>The time to live of the current row; null if its key does not expire.</summary>
-    /// <exception cref="DamagedInputException">The cell has no such time.</exception>
-    public long? TtlMsOf(CsvRows rows)
+    /// <summary>CSV has no standard form for a collection, so its text would become a string.</summary>
+    /// <exception cref="DamagedInputException">The current row says that it is no string.</exception>
+    public void CheckIsString(CsvRows rows)
     {
-        var cell = Ttl is { } column ? rows.Cell(column).Trim() : [];
-        // Data frames write whole numbers in this way if their column has a gap.
-        cell = cell.EndsWith(".0") ? cell[..^2] : cell;
-        if (cell is "" or "-1")
-            return null;
-        var isNumber = long.TryParse(cell, NumberStyles.None, CultureInfo.InvariantCulture, out var ttl);
-        if (isNumber && ttl > 0 && ttl <= MaxTtlMs / TtlUnitMs)
-            return ttl * TtlUnitMs;
-        // Tools disagree on whether 0 means expired or never.
-        throw DamagedInputException.AtLine(
-            rows.Line,
-            $"the time to live '{cell[..Math.Min(cell.Length, 40)]}' is not a positive whole number of "
-            + $"{(TtlUnitMs == 1 ? "milliseconds" : "seconds")}, nor -1 or empty for none; "
-            + $"--columns {Key + 1},{Value + 1} ignores that column");
+        foreach (var (index, name) in Types)
+        {
+            if (OtherTypes.TryGetValue(rows.Cell(index).Trim(), out var type))
+            {
+                throw DamagedInputException.AtLine(
+                    rows.Line,
+                    $"column '{name}' says {type}, but CSV is imported only as strings; use JSON Lines for other "
+                    + "types, or add --as-strings to store the values as they are");
+            }
+        }
     }
 
-    private static CsvColumns Create(string[] cells, int key, int value, int? ttl) => new(key, value, ttl, cells.Length)
-    {
-        TtlUnitMs = (ttl is { } column ? UnitOf(cells[column]) : null) ?? 1000,
-    };
+    private static CsvColumns Create(string[] cells, int key, int value, ExpiryColumn? expiry) =>
+        new(key, value, cells.Length)
+        {
+            Expiry = expiry is null ? null : expiry with { Omission = $"--columns {key + 1},{value + 1}" },
+            Types =
+            [
+                .. cells.Select(static (name, index) => (Index: index, Name: name.Trim()))
+                    .Where(column => column.Index != key && column.Index != value && IsTypeName(column.Name)),
+            ],
+        };
 
-    private static int? UnitOf(string name) => string.Concat(name.Where(char.IsLetter)).ToLowerInvariant() switch
-    {
-        "ttl" or "ttls" or "ttlsec" or "ttlseconds" => 1000,
-        "pttl" or "ttlms" or "ttlmillis" or "ttlmilliseconds" => 1,
-        _ => null,
-    };
+    private static bool IsTypeName(string name) =>
+        TypeColumnNames.Contains(string.Concat(name.Where(char.IsLetter)), StringComparer.OrdinalIgnoreCase);
 }

@@ -18,6 +18,8 @@ internal sealed class CsvDoubts(CsvOptions options, CsvLayout layout)
 
     public IEnumerable<string> Warnings()
     {
+        if (layout.Columns.Expiry is { AssumesSeconds: true } expiry)
+            yield return $"column {expiry.Label} names no unit, so kv assumes seconds; --ttl-unit states one";
         if (_spaces.Rows > 0)
         {
             yield return $"spaces around a key or value are kept in {Place(_spaces)}; "

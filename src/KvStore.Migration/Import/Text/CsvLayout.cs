@@ -7,6 +7,12 @@ internal sealed record CsvOptions(char? Delimiter, bool? HasHeader, bool? Trims,
 {
     /// <summary>The names or numbers of the key's, the value's and perhaps the time to live's column.</summary>
     public IReadOnlyList<string>? Columns { get; init; }
+
+    /// <summary>The meaning of the expiry times, whatever their column is called.</summary>
+    public ExpiryName? TtlUnit { get; init; }
+
+    /// <summary>Whether a column of types is ignored.</summary>
+    public bool AsStrings { get; init; }
 }
 
 /// <summary>
@@ -61,10 +67,10 @@ internal sealed record CsvLayout(
         // Above a header, a title may have an empty second cell, as spreadsheets save it.
         var first = filled.FirstOrDefault();
         if (first is not null && options.Columns is { } choices)
-            layout = layout with { Columns = CsvColumns.Choose(choices, first.Cells, first.Line) };
+            layout = layout with { Columns = CsvColumns.Choose(choices, first.Cells, first.Line, options.TtlUnit) };
         var choosesByName = options.Columns?.Any(static choice => CsvColumns.NumberOf(choice) is null) == true;
         if (first is not null && (options.HasHeader ?? (first.IsHeader || choosesByName)))
-            return layout.Below(first, hasTitle: rows.IndexOf(first) > 0, hasChoice: options.Columns is not null);
+            return layout.Below(first, hasTitle: rows.IndexOf(first) > 0, options);
         if (options.HasHeader is not null)
             return layout;
         return layout with
@@ -80,10 +86,10 @@ internal sealed record CsvLayout(
     public static bool IsName(ReadOnlySpan<char> cell, string name) =>
         cell.Trim().TrimEnd("sS").Equals(name, StringComparison.OrdinalIgnoreCase);
 
-    private CsvLayout Below(Row header, bool hasTitle, bool hasChoice)
+    private CsvLayout Below(Row header, bool hasTitle, CsvOptions options)
     {
         var names = header.Cells[..header.UsedCells];
-        var named = hasChoice ? null : CsvColumns.OfHeader(names);
+        var named = options.Columns is null ? CsvColumns.OfHeader(names, options.TtlUnit) : null;
         var ignored = string.Join(", ", named?.Ignored(names).Select(static name => $"'{name}'") ?? []);
         return this with
         {

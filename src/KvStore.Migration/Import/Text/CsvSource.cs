@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using KvStore.Migration.Errors;
 using KvStore.Migration.Import.Records;
 
 namespace KvStore.Migration.Import.Text;
@@ -36,6 +37,8 @@ internal sealed class CsvSource(TextFile file, CsvOptions options, Action<string
         {
             var isFirstPass = _layout is null;
             _layout ??= CsvLayout.Detect(file, options);
+            if (options.TtlUnit is not null && _layout.Columns.Expiry is null)
+                throw new UsageException("--ttl-unit needs a column of expiry times: add --columns KEY,VALUE,TTL");
             using var rows = new CsvRows(file, _layout.Delimiter, _layout.SkippedLines, _layout.HasQuoting)
             {
                 Trims = options.Trims == true,
@@ -95,6 +98,8 @@ internal sealed class CsvSource(TextFile file, CsvOptions options, Action<string
                 $"a header below other rows; remove it, skip the lines above it with --skip-lines {rows.Line - 1}, "
                 + "or import it as data with --no-header");
         }
-        sink.String(new RecordKey(0, key, _nowMs + columns.TtlMsOf(rows)), value);
+        if (!options.AsStrings)
+            columns.CheckIsString(rows);
+        sink.String(new RecordKey(0, key, columns.Expiry?.DeadlineOf(rows, _nowMs)), value);
     }
 }

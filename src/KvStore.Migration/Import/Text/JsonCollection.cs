@@ -117,6 +117,8 @@ internal sealed class JsonCollection(RecordKey key, CollectionKind kind, IRecord
             && (field[2].ValueKind != JsonValueKind.Number || !field[2].TryGetInt64(out deadlineMs)
                 || deadlineMs is < 1 or > FieldArguments.MaxDeadlineMs))
             throw new FormatException("the deadline of a field must be a time in Unix milliseconds");
+        if (deadlineMs > 0)
+            UnixTime.CheckMs(deadlineMs, "the deadline of a field");
         sink.Field(JsonBytes.Read(field[0], _name), JsonBytes.Read(field[1], _value), deadlineMs);
     }
 

@@ -200,6 +200,9 @@ internal sealed class JsonLine
         if (!IsDeleted && !_isDecoded && !JsonBytes.TryRead(Value.Span, _text))
             throw new FormatException($"\"value\" must be {JsonBytes.Forms}; a collection needs a \"type\"");
         if (IsDump && (HasMore || IsDeleted || !ModuleValues.IsPayload(Text) || !DumpPayload.IsSound(Text)))
-            throw new FormatException("a key of a module must be on one line, with the value that kv export wrote");
+        {
+            throw new FormatException("\"type\" is taken for that of a module, and a key of a module must be on one "
+                + "line, with the value that kv export wrote");
+        }
     }
 }

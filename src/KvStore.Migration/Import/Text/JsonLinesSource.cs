@@ -92,6 +92,9 @@ internal sealed class JsonLinesSource(TextFile file) : IImportSource
             return;
         }
         _line.Parse(text);
+        // An export has the deadlines that its keys really had.
+        if (!_awaitsEnd && _line.Key.ExpiresAtMs is { } deadline)
+            UnixTime.CheckMs(deadline, "\"expiresAt\"");
         if (_continued?.IsContinuedBy(_line) == false)
             throw new FormatException("the previous line has \"more\", but this one has another key or type");
         if (_line.IsHeader || _line.IsEnd)
