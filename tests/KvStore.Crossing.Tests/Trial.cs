@@ -19,9 +19,11 @@ internal sealed class Trial : IDisposable
         (Plan, Demand, Oracles) = (plan, new(plan), new(plan));
         Deployment = new(plan, ISite.Of(plan))
         {
-            ForgetsSoon = plan.Operations.Any(static operation => operation is Partition { IsBrief: false }),
+            ForgetsSoon = plan.Operations.Any(static operation => operation is Partition { IsBrief: false }
+                or Absence { IsBrief: false }),
         };
-        Data = new(Deployment, Oracles, Demand);
+        Evictions = new(plan, Deployment, Demand);
+        Data = new(Deployment, Oracles, Demand, Evictions);
         Replies = new(plan, Deployment, Oracles, Demand, Data);
     }
 
@@ -32,6 +34,8 @@ internal sealed class Trial : IDisposable
     public Oracles Oracles { get; }
 
     public Deployment Deployment { get; }
+
+    public EvictionJudge Evictions { get; }
 
     public DataJudge Data { get; }
 

@@ -24,6 +24,7 @@ internal sealed partial class SimulatedDisk
             random, Faults, static (_, _) => throw new InvalidOperationException("A copy of a disk is for reading."))
         {
             Capacity = Capacity,
+            ForeignBytes = ForeignBytes,
             Boot = Boot,
             Kept = Kept,
             History = History,

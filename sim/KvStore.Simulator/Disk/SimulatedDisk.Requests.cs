@@ -102,7 +102,7 @@ internal sealed partial class SimulatedDisk
     // As posix_fallocate: all of it or an error.
     private void Reserve(FileContent content, long length)
     {
-        if (length > content.Length && Capacity != long.MaxValue && length - content.Length > Capacity - UsedBytes)
+        if (length > content.Length && Capacity != long.MaxValue && length - content.Length > FreeBytes)
             throw Full();
         content.Reserve(length);
     }

@@ -50,6 +50,9 @@ internal sealed partial class SimulatedDisk
     /// <summary>How many bytes all files together may have. What is there stays when it is set below that.</summary>
     public long Capacity { get; set; } = long.MaxValue;
 
+    /// <summary>The part of <see cref="Capacity"/> that other programs' files take.</summary>
+    public long ForeignBytes { get; set; }
+
     /// <summary>The bytes of all current files, reserved ones included.</summary>
     public long UsedBytes => _folder.Bytes;
 
@@ -60,7 +63,7 @@ internal sealed partial class SimulatedDisk
     public long HistoryBytes => History.Values.Sum(static kept => kept.Content.Length);
 
     /// <summary>What is left of <see cref="Capacity"/>.</summary>
-    public long FreeBytes => Capacity == long.MaxValue ? Capacity : Math.Max(Capacity - UsedBytes, 0);
+    public long FreeBytes => Capacity == long.MaxValue ? Capacity : Math.Max(Capacity - ForeignBytes - UsedBytes, 0);
 
     /// <summary>Which run of the machine's system it is: a loss of power ends one.</summary>
     public ulong Boot { get; private set; } = 1;
@@ -87,7 +90,7 @@ internal sealed partial class SimulatedDisk
     }
 
     /// <summary>Whether the folder has its id, or the space for it.</summary>
-    public bool CanBeIdentified => _identity is not null || Capacity - UsedBytes >= IdentityBytes;
+    public bool CanBeIdentified => _identity is not null || FreeBytes >= IdentityBytes;
 
     /// <summary>
     /// The id that outlives processes and power cuts: <paramref name="incarnation"/> from the first call on. As with a
@@ -170,8 +173,7 @@ internal sealed partial class SimulatedDisk
     {
         if (Capacity == long.MaxValue || offset + count <= content.Length)
             return count;
-        var free = Math.Max(Capacity - UsedBytes, 0);
-        return (int)Math.Clamp(content.Length + free - offset, 0, count);
+        return (int)Math.Clamp(content.Length + FreeBytes - offset, 0, count);
     }
 
     private IOException Full()

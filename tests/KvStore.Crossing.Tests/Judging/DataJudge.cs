@@ -1,18 +1,20 @@
+using System.Globalization;
 using KvStore.Crossing.Tests.Plans;
 using KvStore.Crossing.Tests.Sites;
 
 namespace KvStore.Crossing.Tests.Judging;
 
 /// <summary>Compares the nodes' data with the oracles', and lets those follow justified evictions.</summary>
-internal sealed class DataJudge(Deployment deployment, Oracles oracles, Demand demand)
+internal sealed class DataJudge(Deployment deployment, Oracles oracles, Demand demand, EvictionJudge evictions)
 {
     /// <summary>Their replies are in memory together.</summary>
     private const int ReadsAtOnce = 64;
 
     private (int Starts, long Keys) _evictions;
 
-    /// <summary>True if the nodes have a policy of eviction, and the data may have reached a limit.</summary>
-    public bool MayEvict => deployment.Settings.Has(SettingTable.Eviction) && demand.IsNearLimit(deployment.Settings);
+    /// <summary>True if the nodes have a policy of eviction, and the data may have reached a limit or lost room.</summary>
+    public bool MayEvict => deployment.Settings.Has(SettingTable.Eviction)
+        && (demand.IsNearLimit(deployment.Settings) || deployment.Aside is not null);
 
     /// <summary>Whether a node may have evicted keys since the last <see cref="FollowEvictions"/>.</summary>
     public bool HasEvicted => MayEvict && Evictions() != _evictions;
@@ -39,7 +41,9 @@ internal sealed class DataJudge(Deployment deployment, Oracles oracles, Demand d
         var needed = demand.MemoryBytes(deployment.Settings);
         foreach (var node in deployment.Running)
         {
-            if (deployment.Figure(node, "used_memory_dataset") is var used && used > 2 * needed)
+            var info = deployment.Info(node);
+            evictions.Observe(info);
+            if (long.Parse(info["used_memory_dataset"], CultureInfo.InvariantCulture) is var used && used > 2 * needed)
                 throw new ViolationException(Rule.Limits, $"n{node + 1} has {used} bytes, and needs {needed}");
         }
     }
@@ -95,11 +99,12 @@ internal sealed class DataJudge(Deployment deployment, Oracles oracles, Demand d
 
     private void DropEvicted(int database, bool mayDiffer)
     {
-        using var client = deployment.Site.Connect(deployment.Running.First());
+        using var client = deployment.Site.Connect(deployment.RunningOr(0));
         using var oracle = oracles.Connect(database);
         client.Call("SELECT", $"{database}");
         var (ours, theirs) = (KeysOf(client), KeysOf(oracle));
         var evicted = theirs.Except(ours, StringComparer.Ordinal).ToList();
+        evictions.Check(oracle, evicted);
         if (!mayDiffer)
             CheckEvictable(oracle, evicted);
         oracle.CallAll(evicted.Select(Deletion));

@@ -8,24 +8,29 @@ namespace KvStore.Crossing.Tests.Judging;
 /// </summary>
 internal sealed class Demand(Plan plan)
 {
-    /// <summary>The most that the manual counts for a value beside its bytes, and for a value of a module.</summary>
+    /// <summary>The most that the manual counts for a value beside its bytes.</summary>
     private const int EntryBytes = 700;
 
-    private const int ModuleValueBytes = 100_000;
     private const int EmptyKeyspaceBytes = 300_000;
     private const int LeastColdBytes = 1024;
 
     private long _hotBytes = EmptyKeyspaceBytes;
     private long _coolableBytes;
 
+    /// <summary>All that has been counted, whether in memory or cold.</summary>
+    public long Bytes => _hotBytes + _coolableBytes;
+
+    /// <summary>True while other files take the disks of a group's majority, so that any data is near a limit.</summary>
+    public bool HasLostRoom { get; set; }
+
     /// <summary>The bytes of one key of a data set that was written once.</summary>
     public static long BytesOfKeyIn(DataSet set) =>
-        set.Kind.HasValues ? set.Members * (set.ValueBytes + 100L) : ModuleValueBytes;
+        set.Kind.HasValues ? set.Members * (set.ValueBytes + 100L) : set.Kind.KeyBytes;
 
     /// <summary>Counts one more copy of a data set.</summary>
     public void Add(DataSet set)
     {
-        _hotBytes += set.Kind.HasValues ? set.Values * EntryBytes : set.Keys * ModuleValueBytes;
+        _hotBytes += set.Kind.HasValues ? set.Values * EntryBytes : set.Keys * set.Kind.KeyBytes;
         var mayBeCold = set.Kind.MayBeCold && set.ValueBytes >= LeastColdBytes;
         if (!mayBeCold)
         {
@@ -47,7 +52,11 @@ internal sealed class Demand(Plan plan)
     /// <summary>Whether the data fits into the memory of a node without a limit.</summary>
     public bool FitsMachine(SettingMix settings) => MemoryBytes(settings) < plan.Scale.MemoryBytes * 7 / 16;
 
-    public bool IsNearLimit(SettingMix settings) => IsNearMemoryLimit(settings) || IsNearDiskLimit(settings);
+    /// <summary>Whether the smallest node can load the data.</summary>
+    public bool FitsSmallestNode(SettingMix settings) => FitsMachine(settings) && !IsNearDiskLimit(settings);
+
+    public bool IsNearLimit(SettingMix settings) =>
+        HasLostRoom || IsNearMemoryLimit(settings) || IsNearDiskLimit(settings);
 
     private bool IsNearMemoryLimit(SettingMix settings) => settings.BytesOf(SettingTable.Memory) is > 0 and var limit
         ? MemoryBytes(settings) > limit * 7 / 8
@@ -55,5 +64,5 @@ internal sealed class Demand(Plan plan)
 
     // The manual asks for four times the data, and room for the log.
     private bool IsNearDiskLimit(SettingMix settings) =>
-        settings.IsDurable && (4 * (_hotBytes + _coolableBytes)) + (plan.Scale.MemoryBytes / 2) > plan.DiskBytes;
+        settings.IsDurable && (4 * Bytes) + (plan.Scale.MemoryBytes / 2) > plan.DiskBytes;
 }

@@ -23,6 +23,7 @@ internal sealed class Oracles : IDisposable
         {
             Groups = 1,
             GroupSize = 1,
+            Small = null,
             Scale = plan.Scale with { MemoryBytes = PlainMemoryBytes },
             Settings = new(SettingMix.Default.Values.Add(SettingTable.Durability, ["off"])),
         };

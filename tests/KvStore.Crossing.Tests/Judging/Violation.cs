@@ -11,6 +11,9 @@ internal enum Rule
     /// <summary>Every node has Redis's data. Only eviction drops keys, at a limit that the data reaches.</summary>
     Data,
 
+    /// <summary>Keys are evicted only to make room for a write, or because an operator has lowered the limit.</summary>
+    Evictions,
+
     /// <summary>A deletion is never refused.</summary>
     Deletions,
 

@@ -55,7 +55,7 @@ internal sealed record Partition(Fill Fill, bool IsBrief) : Operation
         deployment.Settle();
         trial.Data.FollowEvictions(duringWrites: true);
 
-        long Forgotten() => deployment.Figure(deployment.PeerOf(node), "replicas_forgotten_by_vote");
+        long Forgotten() => deployment.ForgottenByPeerOf(node);
     }
 
     protected override string Describe() =>

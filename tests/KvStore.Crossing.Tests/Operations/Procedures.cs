@@ -60,6 +60,7 @@ internal sealed record Rebalance : Operation
         var deployment = trial.Deployment;
         deployment.Site.Await(
             () => Status(trial, "state").All(static state => state == "ready") ? null : "a group is not ready");
+        trial.Evictions.AddRewrite();
         var reply = deployment.Call(0, "KVSHARDS", "START");
         deployment.Site.Await(() => Status(trial, "running").Single() == "0" ? null : "the rebalance does not end");
         var isBalanced = Status(trial, "slots").Distinct(StringComparer.Ordinal).Count() == 1;

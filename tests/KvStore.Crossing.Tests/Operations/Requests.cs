@@ -11,6 +11,7 @@ internal abstract record Request(int Node) : Operation
         trial.Data.FollowEvictions(duringWrites: false);
         Send(trial);
         trial.Data.FollowEvictions(duringWrites: true);
+        trial.Evictions.Reset();
     }
 
     /// <summary>Sends the commands, and judges their replies.</summary>
@@ -93,6 +94,8 @@ internal sealed record Sweep(int Node, DataSet Set, string Line, Wrapping Wrappi
             trial.AddCopyOf(Set);
         var line = Line == Move ? $"MOVE K {Set.Database + 1}" : Line;
         var commands = Enumerable.Range(1, Set.Keys).SelectMany(key => Set.Commands(line, key));
+        if (Verb is not ("read" or "DUMP" or "DEL"))
+            trial.Evictions.AddWrites(Set.Keys);
         Send(trial, commands.Select(StepOf), trial.BytesOfKeyIn(Set), isDeletion: Line == Delete);
     }
 

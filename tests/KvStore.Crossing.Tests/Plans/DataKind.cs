@@ -63,6 +63,9 @@ internal sealed record DataKind(string Name, string Add, string Patch, string Re
         .. ModuleSample.All.Select(Of),
     ];
 
+    /// <summary>What a value without <see cref="HasValues"/> may take.</summary>
+    public long KeyBytes { get; init; } = 100_000;
+
     /// <summary>Creates an empty value; null if <see cref="Add"/> does.</summary>
     public string? Create { get; init; }
 
@@ -77,6 +80,9 @@ internal sealed record DataKind(string Name, string Add, string Patch, string Re
     /// <summary>False if a key has a single value.</summary>
     public bool HasMembers { get; init; } = true;
 
+    /// <summary>True if its members are stored, and read, as one value.</summary>
+    public bool IsOneValue { get; init; }
+
     /// <summary>False if its members are only numbers.</summary>
     public bool HasValues { get; init; } = true;
 
@@ -88,6 +94,26 @@ internal sealed record DataKind(string Name, string Add, string Patch, string Re
 
     /// <summary>Small requests that may need much memory. A semicolon separates commands.</summary>
     public IReadOnlyList<string> Extremes { get; init; } = [];
+
+    /// <summary>The types of which one key can be huge. A t-digest cannot, and a series would take too long.</summary>
+    /// <param name="sketchBytes">The size of a full sketch.</param>
+    public static IReadOnlyList<DataKind> Huge(long sketchBytes) =>
+    [
+        .. All.Where(static kind => kind is { HasMembers: true, HasValues: true }),
+        new("json-array", "JSON.ARRAPPEND K $ DOCUMENT", "JSON.NUMINCRBY K $[0].n 1", "JSON.GET K")
+        {
+            Create = "JSON.SET K $ []",
+            IsInRedis = false,
+            IsOneValue = true,
+        },
+        Sketch(1, $"BF.RESERVE K 0.000001 {sketchBytes / 4}", "BF.ADD K N", sketchBytes),
+        Sketch(3, $"CF.RESERVE K {sketchBytes / 2}", "CF.ADD K N", sketchBytes),
+        Sketch(4, $"CMS.INITBYDIM K {sketchBytes / 40} 5", "CMS.INCRBY K N 1 item 1", sketchBytes),
+        Sketch(5, $"TOPK.RESERVE K 5 {sketchBytes / 40} 5 0.9", "TOPK.INCRBY K N 1 item 1", sketchBytes),
+    ];
+
+    private static DataKind Sketch(byte kind, string create, string add, long bytes) =>
+        Of(ModuleSample.Of(kind)) with { Create = create, Add = add, KeyBytes = 2 * bytes };
 
     private static DataKind Of(ModuleSample sample) =>
         new($"{sample.Category}-{sample.Kind}", sample.Add, sample.Add, sample.Read)

@@ -2,6 +2,9 @@ using KvStore.Crossing.Tests.Operations;
 
 namespace KvStore.Crossing.Tests.Plans;
 
+/// <summary>The node with the plan's memory and disk, among nodes that have more of one or both.</summary>
+internal sealed record SmallNode(int Node, bool InMemory, bool OnDisk);
+
 /// <summary>Everything that a seed has drawn. Each operation has its own seed, so any can be left out.</summary>
 internal sealed record Plan
 {
@@ -16,8 +19,11 @@ internal sealed record Plan
 
     public required int GroupSize { get; init; }
 
-    /// <summary>The size of each node's disk.</summary>
+    /// <summary>The size of the smallest disk.</summary>
     public required long DiskBytes { get; init; }
+
+    /// <summary>Null if all nodes are equal.</summary>
+    public SmallNode? Small { get; init; }
 
     /// <summary>The program of the Redis that judges it.</summary>
     public required string Redis { get; init; }
@@ -45,13 +51,22 @@ internal sealed record Plan
         .Append(GroupSize == 1 ? "one node" : "three nodes")
         .Concat(Groups > 1 ? ["two groups"] : [])
         .Concat(HasSmallDisk ? ["small disk"] : [])
+        .Concat(Small is null ? [] : ["unequal nodes"])
         .Concat(IsConfined ? ["confined user"] : [])
         .Distinct(StringComparer.Ordinal);
 
+    public long MemoryOf(int node) =>
+        Small is { InMemory: true } && node != Small.Node ? Scale.LargerMemoryBytes : Scale.MemoryBytes;
+
+    public long DiskOf(int node) => Small is { OnDisk: true } && node != Small.Node ? Scale.LargerDiskBytes : DiskBytes;
+
     public override string ToString() => string.Join('\n', [
         $"seed {Seed}, {(Scale.IsReal ? "real processes" : "simulated")}, judged by {Redis}",
-        $"{Groups} x {GroupSize} nodes with {Scale.MemoryBytes >> 20} MiB of memory and {DiskBytes >> 20} MiB of disk"
+        $"{Groups} x {GroupSize} nodes with {Sizes(MemoryOf)} MiB of memory and {Sizes(DiskOf)} MiB of disk"
             + (IsConfined ? ", and a confined user" : ""),
         $"start with {Settings}",
         .. Operations.Select(static (operation, at) => $"{at + 1,3}. {operation}")]);
+
+    private string Sizes(Func<int, long> bytesOf) =>
+        string.Join('|', Enumerable.Range(0, Small is null ? 1 : Nodes).Select(node => bytesOf(node) >> 20));
 }

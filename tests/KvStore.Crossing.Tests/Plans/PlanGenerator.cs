@@ -7,15 +7,17 @@ namespace KvStore.Crossing.Tests.Plans;
 /// Draws a plan from a seed. As in swarm testing (Groce and others, 2012), a plan has few data sets and few kinds of
 /// operations, so that those go deep. Every plan ends with a restart, an audit, and the deletion of all data.
 /// </summary>
-internal sealed class PlanGenerator
+internal sealed partial class PlanGenerator
 {
     /// <summary>The most members of a type that has only numbers.</summary>
     private const int MaxNumbers = 1_000;
 
     private static readonly int[] ValueSizes = [20, 200, 1_500, 16_000, DataSet.MaxValueBytes];
     private static readonly DataKind[] CoolableKinds = [.. DataKind.All.Where(static kind => kind.MayBeCold)];
+    private static readonly Medium[] CommonMedia = [Medium.Backup, Medium.Export, Medium.RdbFile, Medium.History];
 
     private readonly Random _random;
+    private readonly bool _changesLimits;
     private readonly Plan _plan;
 
     // The data sets that no request has emptied.
@@ -26,11 +28,11 @@ internal sealed class PlanGenerator
 
     private PlanGenerator(int seed, Scale scale)
     {
-        _random = new(seed);
+        (_random, _changesLimits) = (new(seed), ChangesLimits(seed));
         var groups = _random.OneIn(5) ? 2 : 1;
         // Six real nodes would need too much of a machine.
         var mayHavePeers = groups == 1 || (!scale.IsReal && _random.OneIn(2));
-        var groupSize = mayHavePeers && _random.OneIn(2) ? 3 : 1;
+        var groupSize = mayHavePeers && (_random.OneIn(2) || (_changesLimits && _random.OneIn(2))) ? 3 : 1;
         _settings = SettingMix.Draw(_random, groups * groupSize, scale);
         _plan = new()
         {
@@ -44,6 +46,9 @@ internal sealed class PlanGenerator
             IsConfined = _random.OneIn(6),
             Settings = _settings,
         };
+        if (_changesLimits)
+            _plan = DrawMachines();
+        _settings = _plan.Settings;
     }
 
     private Scale Scale => _plan.Scale;
@@ -60,9 +65,11 @@ internal sealed class PlanGenerator
         // Operators often turn features on for data that they already have.
         var beginsPlain = _settings.IsDurable && _random.OneIn(3);
         operations.AddRange(beginsPlain ? [new Reconfigure(_settings)] : []);
+        operations.AddRange(_changesLimits ? Episode() : []);
         var procedures = Procedures().Where(_ => _random.OneIn(2)).ToList();
         for (var count = _random.Next(4, 10); count > 0; count--)
             operations.Add(procedures.Count > 0 && _random.OneIn(3) ? _random.OneOf(procedures)() : Request());
+        operations.AddRange(_changesLimits && _random.OneIn(3) ? Episode() : []);
         operations.AddRange(_settings.IsDurable ? [Reconfiguration(), Request()] : []);
         operations.AddRange([new Audit(), new Flush(Node, Database: null), new Audit()]);
         return _plan with { Operations = operations, Settings = beginsPlain ? SettingMix.Default : _plan.Settings };
@@ -92,17 +99,17 @@ internal sealed class PlanGenerator
             yield return Reconfiguration;
         }
         if (isDurable || hasPeers)
-            yield return () => new Crash(Node, hasPeers && _random.OneIn(2) ? Request() : null);
+            yield return () => Outage(Node, hasPeers && _random.OneIn(2) ? Request() : null);
         if (hasPeers)
             yield return () => new Replace(Node);
-        // A node that is cut off reaches no other group, and needs a disk to keep its writes.
+        // A node that is cut off reaches no other group. One without a disk is cut off in an episode.
         if (hasPeers && isDurable && _plan.Groups == 1)
             yield return () => new Partition(NewData(Wrapping.Pipeline), IsBrief: _random.OneIn(3));
         if (hasPeers && isDurable)
             yield return () => new FlipBit(_random.Next());
         if (hasPeers && isDurable && !Scale.IsReal)
             yield return () => new BadReads(Node, AreSlow: _random.OneIn(2), Request());
-        foreach (var medium in Scale.IsReal ? Enum.GetValues<Medium>() : [])
+        foreach (var medium in Scale.IsReal ? CommonMedia : [])
             yield return () => new RoundTrip(Node, medium);
     }
 
@@ -154,7 +161,11 @@ internal sealed class PlanGenerator
     {
         var kind = _random.OneOf(_random.OneIn(3) ? DataKind.All : CoolableKinds);
         var (values, valueBytes) = kind.HasValues ? DrawSize() : (_random.Next(1, MaxNumbers), sizeof(double));
-        var keys = DrawKeys(kind, values);
+        return NewData(kind, DrawKeys(kind, values), values, valueBytes, wrapping);
+    }
+
+    private Fill NewData(DataKind kind, int keys, int values, int valueBytes, Wrapping wrapping)
+    {
         // Some hashes are beside the types of modules, where they can have an index.
         var isInRedis = kind.IsInRedis && (kind.Index is null || !_random.OneIn(3));
         var database = isInRedis ? _plan.RedisDatabase : _plan.ModuleDatabase;
@@ -168,6 +179,11 @@ internal sealed class PlanGenerator
         var bytes = _random.OneOf(Scale.SmallBytes, Scale.MediumBytes, Scale.LargeBytes);
         if (bytes == Scale.LargeBytes && _hasLargeSet)
             bytes = Scale.SmallBytes;
+        return DrawSize(bytes);
+    }
+
+    private (int Values, int ValueBytes) DrawSize(long bytes)
+    {
         _hasLargeSet |= bytes == Scale.LargeBytes;
         var valueBytes = (int)Math.Max(_random.OneOf(ValueSizes), bytes / Scale.MaxValues);
         return ((int)(bytes / valueBytes), valueBytes);

@@ -46,6 +46,9 @@ internal sealed record SettingMix(ImmutableSortedDictionary<string, string[]> Va
 
     public SettingMix Without(string name) => new(Values.Remove(name));
 
+    public SettingMix WithoutDisk(int nodes) => new(Values.Remove(SettingTable.ValuesInMemory)
+        .SetItem(SettingTable.Durability, [.. Enumerable.Repeat("off", nodes)]));
+
     /// <summary>The largest value of a size; 0 if it has its default.</summary>
     public long BytesOf(string name) => Values.TryGetValue(name, out var values) ? values.Max(ParseSize) : 0;
 

@@ -25,6 +25,7 @@ internal static class SettingTable
     public const string Retention = "kv.history.retention";
     public const string ForgetAfter = "kv.replication.forget-after";
     public const string RdbFile = "kv.rdb.file";
+    public const string BackupFolder = "kv.backup.folder";
 
     public static IReadOnlyList<VariedSetting> Varied { get; } =
     [

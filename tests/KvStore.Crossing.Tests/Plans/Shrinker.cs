@@ -12,6 +12,7 @@ internal static class Shrinker
         for (var at = plan.Operations.Count - 1; at >= 0; at--)
             Try(plan with { Operations = [.. plan.Operations.Where((_, other) => other != at)] });
         Try(plan with { IsConfined = false });
+        Try(plan with { Small = null });
         foreach (var name in SettingTable.Varied.Select(static setting => setting.Name))
         {
             if (plan.Features.Contains(name, StringComparer.Ordinal))

@@ -19,6 +19,9 @@ internal sealed class Deployment(Plan plan, ISite site)
 
     public IReadOnlyCollection<int> Running => _running;
 
+    /// <summary>A running node without room for the data. Clients avoid it, and nobody waits for it.</summary>
+    public int? Aside { get; set; }
+
     public int Starts { get; private set; }
 
     public void StartAll()
@@ -28,9 +31,10 @@ internal sealed class Deployment(Plan plan, ISite site)
         Settle();
     }
 
-    public void Start(int node)
+    /// <summary>Starts a node, perhaps with settings that the plan does not have.</summary>
+    public void Start(int node, params KeyValuePair<string, string>[] more)
     {
-        var settings = new Dictionary<string, string>(Settings.Of(node), StringComparer.Ordinal)
+        var settings = new Dictionary<string, string>(Settings.Of(node).Concat(more), StringComparer.Ordinal)
         {
             ["kv.node.name"] = $"n{node + 1}",
             ["kv.group"] = $"g{(node % plan.Groups) + 1}",
@@ -50,8 +54,25 @@ internal sealed class Deployment(Plan plan, ISite site)
         _running.Remove(node);
     }
 
-    /// <summary>That node if it runs, and otherwise another.</summary>
-    public int RunningOr(int node) => _running.Contains(node) ? node : _running.Min;
+    /// <summary>Cuts a node off from its peers and its clients. It does not count as running meanwhile.</summary>
+    public void CutOff(int node)
+    {
+        site.SetCutOff(node, isCutOff: true);
+        _running.Remove(node);
+    }
+
+    public void Reconnect(int node)
+    {
+        site.SetCutOff(node, isCutOff: false);
+        _running.Add(node);
+        Starts++;
+    }
+
+    /// <summary>That node if it runs and is not aside, and otherwise another.</summary>
+    public int RunningOr(int node) =>
+        _running.Contains(node) && node != Aside ? node : _running.First(other => other != Aside);
+
+    public long ForgottenByPeerOf(int node) => Figure(PeerOf(node), "replicas_forgotten_by_vote");
 
     /// <summary>Another node of the same group.</summary>
     public int PeerOf(int node) => (node + plan.Groups) % plan.Nodes;
@@ -91,6 +112,9 @@ internal sealed class Deployment(Plan plan, ISite site)
     {
         var infos = Array.ConvertAll(group, Info);
         var leader = Array.Find(infos, static info => info["is_leader"] == "1")?["node_name"];
+        // A node whose disk has shrunk may still have room, and lead.
+        infos = [.. infos.Where((_, at) => group[at] != Aside)];
+        group = [.. group.Where(node => node != Aside)];
         (string Field, string Value)[] expected =
         [
             ("loading", "0"), ("kvstore_members_reachable", $"{_running.Count}"), ("leader", leader ?? "any node"),
@@ -101,7 +125,7 @@ internal sealed class Deployment(Plan plan, ISite site)
             foreach (var (field, value) in expected.Where(pair => info[pair.Field] != pair.Value))
                 return $"{info["node_name"]} has {field}:{info[field]}, and not {value}";
         }
-        var isWhole = _running.Count == plan.Nodes;
+        var isWhole = _running.Count == plan.Nodes && Aside is null;
         if (isWhole && !Array.TrueForAll(group, KnowsAllVoters))
             return "not all nodes vote";
         var digests = Array.ConvertAll(group, node => Call(node, "DEBUG", "DIGEST"));

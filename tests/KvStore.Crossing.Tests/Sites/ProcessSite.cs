@@ -1,5 +1,7 @@
+using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using System.Text;
 using KvStore.Crossing.Tests.Judging;
 using KvStore.Crossing.Tests.Plans;
 using KvStore.EndToEnd.Tests.Processes;
@@ -10,6 +12,7 @@ namespace KvStore.Crossing.Tests.Sites;
 internal sealed class ProcessSite : ISite
 {
     private const int GatewayPort = 6100;
+    private const int WebPort = 8080;
 
     /// <summary>It only ends a run that would hang.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
@@ -20,11 +23,12 @@ internal sealed class ProcessSite : ISite
     private readonly RoutedNetwork _network;
     private readonly MountedFolder[] _disks;
     private readonly LimitedProcess?[] _processes;
+    private readonly Stopwatch _clock = Stopwatch.StartNew();
 
     public ProcessSite(Plan plan)
     {
         (_plan, _network, _processes) = (plan, new(plan.Nodes), new LimitedProcess[plan.Nodes]);
-        _disks = [.. _processes.Select(_ => MountedFolder.CreateAsync($"size={plan.DiskBytes}").Result)];
+        _disks = [.. _processes.Select((_, node) => MountedFolder.CreateAsync($"size={plan.DiskOf(node)}").Result)];
     }
 
     public static bool IsPermitted => MountedFolder.IsPermitted && RoutedNetwork.IsPermitted;
@@ -33,6 +37,8 @@ internal sealed class ProcessSite : ISite
     public string Folder { get; } = DataFolders.Next();
 
     public string Logs => string.Concat(_processes.Select(static process => $"\n\n{process?.LastOutput}"));
+
+    public TimeSpan Elapsed => _clock.Elapsed;
 
     public string RdbFileOf(int node) => Path.Combine(Folder, $"n{node + 1}.rdb");
 
@@ -91,6 +97,17 @@ internal sealed class ProcessSite : ISite
             Directory.Delete(folder, recursive: true);
     }
 
+    public void FillDisk(int node, long freeBytes)
+    {
+        var zeros = new byte[1 << 16];
+        var disk = new DriveInfo(_disks[node].Path);
+        using var file = new FileStream(ForeignFileOf(node), FileMode.Append, FileAccess.Write, FileShare.None, 0);
+        while (disk.AvailableFreeSpace > freeBytes)
+            file.Write(zeros);
+    }
+
+    public void ClearDisk(int node) => File.Delete(ForeignFileOf(node));
+
     public void SetCutOff(int node, bool isCutOff)
     {
         if (isCutOff)
@@ -113,15 +130,41 @@ internal sealed class ProcessSite : ISite
 
     public Caller Connect(int node)
     {
-        var socket = _network.SocketOn(node + 1);
-        socket.ReceiveTimeout = socket.SendTimeout = (int)Patience.TotalMilliseconds;
-        var connection = new RedisConnection(Checked(() =>
-        {
-            socket.Connect(IPAddress.Loopback, GatewayPort);
-            return socket;
-        }));
+        var connection = new RedisConnection(Checked(() => Open(node, GatewayPort)));
         return new(commands => Checked(() => connection.CallAll(commands)), connection);
     }
+
+    /// <summary>Sends a request to a node's gateway, and saves all that comes until the node closes.</summary>
+    public void SaveReplies(int node, string requests, string path) => Checked(() =>
+    {
+        using var connection = new NetworkStream(Open(node, GatewayPort), ownsSocket: true);
+        using var file = File.Create(path);
+        connection.Write(Encoding.Latin1.GetBytes(requests));
+        connection.CopyTo(file);
+        return file.Length;
+    });
+
+    /// <summary>Sends a request to the API of a node's console, and saves the body of the response.</summary>
+    /// <param name="node">The node.</param>
+    /// <param name="route">Such as <c>backup</c>.</param>
+    /// <param name="json">The body of a POST; null for a GET.</param>
+    /// <param name="path">The file.</param>
+    public HttpStatusCode SaveResponse(int node, string route, string? json, string path) => Checked(() =>
+    {
+        using var handler = new SocketsHttpHandler
+        {
+            UseProxy = false,
+            ConnectCallback = (_, _) => new(new NetworkStream(Open(node, WebPort), ownsSocket: true)),
+        };
+        using var client = new HttpClient(handler) { Timeout = Patience };
+        using var request = new HttpRequestMessage(
+            json is null ? HttpMethod.Get : HttpMethod.Post, $"http://localhost:{WebPort}/api/v1/{route}");
+        request.Content = json is null ? null : new StringContent(json, Encoding.UTF8, "application/json");
+        using var response = client.Send(request, HttpCompletionOption.ResponseHeadersRead);
+        using var file = File.Create(path);
+        response.Content.ReadAsStream().CopyTo(file);
+        return response.StatusCode;
+    });
 
     public void Await(Func<string?> missing)
     {
@@ -180,7 +223,17 @@ internal sealed class ProcessSite : ISite
     }
 
     private LimitedProcess Launch(int node, string program, string[] arguments) =>
-        new(program, arguments, _network.LauncherOf(node + 1), _plan.Scale.MemoryBytes);
+        new(program, arguments, _network.LauncherOf(node + 1), _plan.MemoryOf(node));
+
+    private string ForeignFileOf(int node) => Path.Combine(_disks[node].Path, "foreign");
+
+    private Socket Open(int node, int port)
+    {
+        var socket = _network.SocketOn(node + 1);
+        socket.ReceiveTimeout = socket.SendTimeout = (int)Patience.TotalMilliseconds;
+        socket.Connect(IPAddress.Loopback, port);
+        return socket;
+    }
 
     // A connection usually breaks because its node is about to end, which is the better report.
     private T Checked<T>(Func<T> exchange)
@@ -189,7 +242,8 @@ internal sealed class ProcessSite : ISite
         {
             return exchange();
         }
-        catch (Exception error) when (error is IOException or SocketException or ShouldAssertException)
+        catch (Exception error)
+            when (error is IOException or SocketException or HttpRequestException or ShouldAssertException)
         {
             Task.WaitAny([.. _processes.OfType<LimitedProcess>().Select(static p => p.Watch)], ExitPatience);
             CheckNodes();

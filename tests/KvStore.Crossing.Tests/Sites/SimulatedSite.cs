@@ -15,7 +15,7 @@ namespace KvStore.Crossing.Tests.Sites;
 /// </summary>
 internal sealed class SimulatedSite : ISite
 {
-    /// <summary>A turn may allocate so many times the machine's memory, since much of it is garbage.</summary>
+    /// <summary>A turn may allocate so many times the largest memory, since much of it is garbage.</summary>
     private const int TurnAllowance = 2;
 
     /// <summary>A client sends as much as a machine's memory in this time, as it does to a real node.</summary>
@@ -30,23 +30,28 @@ internal sealed class SimulatedSite : ISite
     private readonly EventQueue _queue = new();
     private readonly SimulatedCluster _cluster;
     private readonly Dictionary<int, NodeSettings> _settings = [];
+    private readonly Plan _plan;
     private readonly long _memoryBytes;
+    private readonly long _largestMemoryBytes;
     private long _connections;
     private long _writtenBackBytes;
 
-    public SimulatedSite(int seed, int groups, int nodes, long memoryBytes, long? diskBytes)
+    public SimulatedSite(Plan plan)
     {
-        _memoryBytes = memoryBytes;
-        var plan = PlanOf(seed, groups, nodes) with { Durability = diskBytes is null ? null : new() };
-        _cluster = new(plan, new Streams(seed), _queue, new Trace(_queue, output: null));
+        (_plan, _memoryBytes) = (plan, plan.Scale.MemoryBytes);
+        _largestMemoryBytes = Enumerable.Range(0, plan.Nodes).Max(plan.MemoryOf);
+        var run = PlanOf(plan.Seed, plan.Groups, plan.Nodes) with
+        {
+            Durability = plan.Settings.IsDurable ? new() : null,
+        };
+        _cluster = new(run, new Streams(plan.Seed), _queue, new Trace(_queue, output: null));
         _cluster.EndedByItself = machine => throw new ViolationException(
             Rule.Survival, $"{machine} has ended: {machine.Process!.Failure}");
         foreach (var machine in _cluster.Machines)
-            machine.Disk?.Capacity = diskBytes!.Value;
+            machine.Disk?.Capacity = plan.DiskOf(machine.Index);
     }
 
-    public static SimulatedSite Of(Plan plan) => new(
-        plan.Seed, plan.Groups, plan.Nodes, plan.Scale.MemoryBytes, plan.Settings.IsDurable ? plan.DiskBytes : null);
+    public TimeSpan Elapsed => _queue.Now;
 
     public void Start(int node, IReadOnlyDictionary<string, string> settings)
     {
@@ -59,7 +64,7 @@ internal sealed class SimulatedSite : ISite
             SetAsideFolder = null,
             Replica = read.Replica with
             {
-                MachineMemoryBytes = _memoryBytes,
+                MachineMemoryBytes = _plan.MemoryOf(node),
                 // A node always takes a write of one message, which is this part of the smallest real machine.
                 LongestMessageBytes = (int)Math.Min(read.Replica.LongestMessageBytes, _memoryBytes / 16),
             },
@@ -71,6 +76,14 @@ internal sealed class SimulatedSite : ISite
     public void Kill(int node) => InQueue(() => _cluster.Kill(_cluster.Machines[node]));
 
     public void Wipe(int node) => _cluster.Machines[node].Disk?.Wipe();
+
+    public void FillDisk(int node, long freeBytes)
+    {
+        var disk = _cluster.Machines[node].Disk!;
+        disk.ForeignBytes += Math.Max(0, disk.FreeBytes - freeBytes);
+    }
+
+    public void ClearDisk(int node) => _cluster.Machines[node].Disk!.ForeignBytes = 0;
 
     public void SetCutOff(int node, bool isCutOff)
     {
@@ -184,14 +197,14 @@ internal sealed class SimulatedSite : ISite
 
     private void CheckMemory(long allocatedBytes)
     {
-        if (allocatedBytes > TurnAllowance * _memoryBytes)
+        if (allocatedBytes > TurnAllowance * _largestMemoryBytes)
             throw new ViolationException(Rule.Limits, $"one turn has allocated {allocatedBytes >> 20} MiB");
         foreach (var machine in _cluster.Running)
         {
             // Only the simulator's own invariants read these.
             machine.Process!.Unseen.Clear();
             var bytes = machine.Process.Replica is { } replica ? NodeInspection.ArenaBytesOf(replica) : 0;
-            if (bytes > _memoryBytes)
+            if (bytes > _plan.MemoryOf(machine.Index))
                 throw new ViolationException(Rule.Limits, $"the arena of {machine} has {bytes >> 20} MiB");
         }
     }
