@@ -32,6 +32,13 @@ namespace KvStore.Crossing.Tests;
 // * faults: a kill, a partition until the node is forgotten, a flipped bit, and in the simulator slow and failing
 //   reads.
 //
+// Half of the seeds also change the limits (PlanGenerator.Limits.cs). They draw:
+// * a node with less memory or disk than the others. It is killed or cut off while they are written to, perhaps until
+//   it is forgotten, and returns. A node without a disk also returns with writes of its own.
+// * another program's file, which grows on one disk or on all, and is removed.
+// * one huge key, with the procedures that run inside a node: a snapshot and a load, and on real nodes also a scheduled
+//   backup, the RDB file by SAVE and by SYNC, and the console's download and undo.
+//
 // One client works through the plan, and the cluster settles after each operation, so an oracle can predict every reply
 // (Oracles). The rules are:
 // 1. A reply is the oracle's, or a refusal that changed nothing. A node may refuse only a heavy request, or when the
@@ -40,16 +47,20 @@ namespace KvStore.Crossing.Tests;
 // 3. No node ends by itself, every node starts again, and the cluster heals without an operator.
 // 4. A node stays within its memory and its disk.
 // 5. A procedure that reports success has done what it says.
+// 6. Keys are evicted only to make room for a write, or because an operator has lowered the limit (EvictionJudge).
+// 7. A minority's shrunken disk causes no evictions or refusals at the majority, and its node does not lead without
+//    room. Only a forgotten node may be outgrown. It then answers LOADING until the data fits.
 //
 // A simulated node has a simulated disk, and 32 MiB for its arena. One turn may allocate twice as much, which finds
 // memory that nobody has counted. A real node has a tmpfs and 320 MiB. Its runtime is told that size, and the process
-// is killed above it, as is kv.
+// is killed above it, as is kv. Beside a small node, the others have four times that memory.
 //
 // Limits:
 // * Clients do not run concurrently. The simulator's modes and the scenarios in tests/chaos cover that.
 // * While a node evicts, replies are not compared. A key that may have been evicted between two writes is then deleted
 //   everywhere.
-// * Partitions are drawn only with one group, and indexes only on real nodes.
+// * Rule 6 does not weigh the evicted keys in plans with both cold values and a limit of memory.
+// * A node that is cut off has clients only with one group. Indexes are drawn only on real nodes, and no archive is.
 // * It bounds the memory of a turn, and not its time.
 
 /// <summary>
@@ -61,11 +72,16 @@ public sealed class CrossingTests(ITestOutputHelper output)
     /// <summary>
     /// <c>KV_CROSSING_SEEDS</c> is their number from <c>KV_SEED</c> on, or a list with commas. The default ones rename
     /// a huge key, replay patched documents, return with much data, and fill a disk in several ways. They must find
-    /// this test's mutants.
+    /// this test's mutants. Those of the second line shrink a minority's disk and a single node's, and bring a small
+    /// node back from a partition and, without a disk, from a kill.
     /// </summary>
     public static TheoryData<int> Seeds => Environment.GetEnvironmentVariable("KV_CROSSING_SEEDS") switch
     {
-        null or "" => [6, 26, 50, 436, 1110, 1124, 3041, 3130, 8031, 8082],
+        null or "" =>
+        [
+            6, 26, 50, 436, 1110, 1124, 3041, 3130, 8031, 8082,
+            2, 57, 211, 87,
+        ],
         var list when list.Contains(',') => [.. list.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(Number)],
         var count => [.. Enumerable.Range(TestSeed.Value, Number(count))],
     };

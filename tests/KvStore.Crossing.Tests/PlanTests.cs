@@ -12,7 +12,7 @@ public sealed class PlanTests(ITestOutputHelper output)
     [
         SettingTable.Memory, SettingTable.ValuesInMemory, SettingTable.Eviction, "small disk", "three nodes",
         "two groups", "string", "hash", "json", "huge keys", "patch", "RENAME", "DUMP", "Extreme", "Transaction",
-        "Script", "Save", "Crash", "Replace", "Return",
+        "Script", "Save", "Crash", "Replace", "Return", "unequal nodes", "ForeignFile",
     ];
 
     [Fact]
@@ -50,6 +50,31 @@ public sealed class PlanTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public void In_300_seeds_a_small_node_is_away_in_every_way()
+    {
+        var ways = from plan in Plans(300, Scale.Simulated)
+                   from absence in plan.Operations.OfType<Absence>()
+                   where absence.Node == plan.Small!.Node
+                   select (absence.IsCutOff, absence.IsBrief, plan.Settings.IsDurable);
+
+        ways.Distinct().Count().ShouldBe(2 * 2 * 2);
+    }
+
+    [Fact]
+    public void In_3000_seeds_each_procedure_inside_a_node_meets_a_huge_key_of_each_type()
+    {
+        Medium[] media = [Medium.ScheduledBackup, Medium.RdbFile, Medium.Download, Medium.Sync, Medium.ConsoleUndo];
+        var met = from plan in Plans(3000, Scale.Real)
+                  from rest in plan.Operations.Select((_, at) => plan.Operations.Skip(at).ToList())
+                  where rest is [Flush, Fill { Set.Keys: 1 }, ..]
+                  from trip in rest.Skip(2).TakeWhile(static next => next is not Request).OfType<RoundTrip>()
+                  select (((Fill)rest[1]).Set.Kind.Name, trip.Medium);
+
+        var all = DataKind.Huge(sketchBytes: 0).SelectMany(kind => media.Select(medium => (kind.Name, medium)));
+        all.Except(met).ShouldBeEmpty();
+    }
+
+    [Fact]
     public void A_shrunk_plan_keeps_only_what_breaks_the_rule()
     {
         var plan = Enumerable.Range(1, 100).Select(static seed => PlanGenerator.Draw(seed, Scale.Simulated))
@@ -65,6 +90,9 @@ public sealed class PlanTests(ITestOutputHelper output)
                 ? new(Rule.Survival, plan.Operations.Count, "")
                 : null;
     }
+
+    private static IEnumerable<Plan> Plans(int seeds, Scale scale) =>
+        Enumerable.Range(1, seeds).Select(seed => PlanGenerator.Draw(seed, scale));
 
     private static IEnumerable<(string, string)> PairsOf(string[] features) =>
         from one in features

@@ -20,7 +20,7 @@ internal sealed class Demand(Plan plan)
     /// <summary>All that has been counted, whether in memory or cold.</summary>
     public long Bytes => _hotBytes + _coolableBytes;
 
-    /// <summary>True while other files take the disks of a group's majority, so that any data is near a limit.</summary>
+    /// <summary>True while other files take most disks of a group, so that any data is near a limit.</summary>
     public bool HasLostRoom { get; set; }
 
     /// <summary>The bytes of one key of a data set that was written once.</summary>

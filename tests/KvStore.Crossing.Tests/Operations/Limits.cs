@@ -1,5 +1,4 @@
 using KvStore.Crossing.Tests.Judging;
-using KvStore.Crossing.Tests.Sites;
 
 namespace KvStore.Crossing.Tests.Operations;
 
@@ -37,11 +36,12 @@ internal sealed record ForeignFile(int? Node, IReadOnlyList<FileStage> Stages) :
         (deployment.Aside, trial.Demand.HasLostRoom) = (isMinority ? Node : null, !isMinority);
         foreach (var stage in Stages)
         {
-            foreach (var node in nodes)
-                site.FillDisk(node, FreeBytes(trial, node, stage));
+            var fileBytes = Array.ConvertAll(nodes, node => site.FillDisk(node, FreeBytes(trial, node, stage)));
             site.Hold(NoticeTime);
             if (!isMinority || !trial.NeedsAllNodes)
                 Serve(trial, stage);
+            if (isMinority)
+                AwaitStepAside(trial, nodes[0], roomBytes: trial.Plan.DiskOf(nodes[0]) - fileBytes[0]);
         }
         Array.ForEach(nodes, site.ClearDisk);
         site.Hold(NoticeTime);
@@ -69,6 +69,13 @@ internal sealed record ForeignFile(int? Node, IReadOnlyList<FileStage> Stages) :
             ProbeAside(trial, node);
         stage.Meanwhile?.Run(trial);
     }
+
+    private static void AwaitStepAside(Trial trial, int node, long roomBytes) => trial.Deployment.Site.Await(() =>
+    {
+        var hasLostRoom = trial.Deployment.Figure(node, "disk_data_bytes") > roomBytes / 4;
+        var isLeader = trial.Deployment.Info(node)["is_leader"] == "1";
+        return hasLostRoom && isLeader ? $"n{node + 1} leads without room" : null;
+    });
 
     // It may refuse its own clients' writes, but no deletion. Once forgotten, it may be loading instead.
     private static void ProbeAside(Trial trial, int node)

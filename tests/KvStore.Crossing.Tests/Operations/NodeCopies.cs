@@ -76,7 +76,8 @@ internal sealed class NodeCopies(Trial trial, ProcessSite site, int node)
         {
             site.SaveResponse(node, "restore", order, responsePath);
             var outcome = File.ReadLines(responsePath).Last();
-            return outcome.StartsWith("{\"result\"", StringComparison.Ordinal) ? null : $"the undo has failed: {outcome}";
+            var hasResult = outcome.StartsWith("{\"result\"", StringComparison.Ordinal);
+            return hasResult ? null : $"the undo has failed: {outcome}";
         };
     }
 

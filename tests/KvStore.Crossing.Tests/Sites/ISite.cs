@@ -25,7 +25,8 @@ internal interface ISite : IDisposable
     void Wipe(int node);
 
     /// <summary>Grows another program's file on a node's disk, until at most so many bytes are free.</summary>
-    void FillDisk(int node, long freeBytes);
+    /// <returns>The size of the file.</returns>
+    long FillDisk(int node, long freeBytes);
 
     /// <summary>Removes that file.</summary>
     void ClearDisk(int node);

@@ -97,13 +97,14 @@ internal sealed class ProcessSite : ISite
             Directory.Delete(folder, recursive: true);
     }
 
-    public void FillDisk(int node, long freeBytes)
+    public long FillDisk(int node, long freeBytes)
     {
         var zeros = new byte[1 << 16];
         var disk = new DriveInfo(_disks[node].Path);
         using var file = new FileStream(ForeignFileOf(node), FileMode.Append, FileAccess.Write, FileShare.None, 0);
         while (disk.AvailableFreeSpace > freeBytes)
             file.Write(zeros);
+        return file.Length;
     }
 
     public void ClearDisk(int node) => File.Delete(ForeignFileOf(node));

@@ -77,10 +77,10 @@ internal sealed class SimulatedSite : ISite
 
     public void Wipe(int node) => _cluster.Machines[node].Disk?.Wipe();
 
-    public void FillDisk(int node, long freeBytes)
+    public long FillDisk(int node, long freeBytes)
     {
         var disk = _cluster.Machines[node].Disk!;
-        disk.ForeignBytes += Math.Max(0, disk.FreeBytes - freeBytes);
+        return disk.ForeignBytes += Math.Max(0, disk.FreeBytes - freeBytes);
     }
 
     public void ClearDisk(int node) => _cluster.Machines[node].Disk!.ForeignBytes = 0;
