@@ -78,6 +78,9 @@ public sealed partial class Replica
             case DiskReport or ReachReport or StillBusy:
                 Health.Receive(message);
                 break;
+            case DataSize size:
+                _contents.LoadMemory.Receive(size, _peers);
+                break;
             case KeysRead read:
                 Data.Reads.Receive(read);
                 break;

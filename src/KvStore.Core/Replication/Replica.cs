@@ -235,6 +235,7 @@ public sealed partial class Replica : IDisposable
         _status.SendIfDue();
         _repairs.Receiver.Check();
         Upgrades.FollowPeers();
+        _contents.LoadMemory.Tick(_peers);
         _life.Tick();
         _absent.Tick();
         Returns.Tick();
@@ -285,7 +286,11 @@ public sealed partial class Replica : IDisposable
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _contents.Dispose();
+    public void Dispose()
+    {
+        Returns.Held.Storage.Values.Dispose();
+        _contents.Dispose();
+    }
 
     private void OnTimeChanged()
     {

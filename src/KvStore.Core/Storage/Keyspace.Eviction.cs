@@ -61,6 +61,9 @@ public sealed unsafe partial class Keyspace
     /// </summary>
     public long MemoryBytes => _arena.UsedBytes - _arena.PendingBytes + _arena.TableBytes + DigestBytes;
 
+    /// <summary>The same with the holes between the records, and all else that is not freed yet.</summary>
+    internal long ResidentBytes => _arena.ReservedBytes + _arena.TableBytes + DigestBytes;
+
     /// <summary>Those of them that are in tombstones.</summary>
     public long TombstoneBytes => Sum(static p => p.Counts.TombstoneBytes);
 

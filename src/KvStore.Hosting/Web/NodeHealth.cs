@@ -35,6 +35,8 @@ internal static class NodeHealth
             reasons.Add("the node has not found its cluster: " + awaited);
         else if (status.IsSpare)
             reasons.Add("the node is a spare: it waits for a place in a group");
+        else if (status.Shortage is { } shortage)
+            reasons.Add(ShortageText.Cause(shortage));
         else if (status.IsLoading)
             reasons.Add("the node is loading: its data is incomplete");
         // A load balancer must not spread clients over two databases.

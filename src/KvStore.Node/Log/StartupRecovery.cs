@@ -4,6 +4,7 @@ using KvStore.Core.Log.Reading;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Node.Disk;
+using KvStore.Node.Observation;
 using KvStore.Node.Reporting;
 
 namespace KvStore.Node.Log;
@@ -43,7 +44,8 @@ internal sealed class StartupRecovery(
     {
         replica.Cold.Open(disk, time);
         var marked = disk is FileDisk folder && ColdMark.IsIn(folder) ? folder : null;
-        return new(disk, replica.Persistence.Folder, settings.AcceptDamage)
+        Recovery? reader = null;
+        return reader = new(disk, replica.Persistence.Folder, settings.AcceptDamage)
         {
             DefersDamage = disk is IRepairableDisk,
             Replayed = (file, offset, items) =>
@@ -52,6 +54,7 @@ internal sealed class StartupRecovery(
                 replica.Cold.Settle();
                 if (marked is not null)
                     ColdMark.ThrowIfFull(marked, replica);
+                ThrowIfFull(reader!, replica, settings.Folder);
             },
         };
     }
@@ -93,6 +96,17 @@ internal sealed class StartupRecovery(
         if (settings.AcceptDamage)
             replica.Persistence.ForgetVote();
         return reader.Tail!;
+    }
+
+    // Before the system would kill the process, and before anything is written.
+    private static void ThrowIfFull(Recovery reader, Replica replica, string folder)
+    {
+        if (replica.Status.ShortageOfRecovery((double)reader.BytesDone / reader.BytesTotal) is not { } shortage)
+            return;
+        var change = replica.Cold.LimitBytes == 0 ? "set" : "lower";
+        throw new DataFolderException(
+            $"The data in {folder} does not fit this node's memory: {ShortageText.Sizes(shortage)} at most. "
+            + $"The folder is unchanged. Add memory, or {change} kv.limits.values-in-memory.");
     }
 
     private bool Read(Recovery reader)

@@ -45,7 +45,7 @@ public static class Concerns
                 status.JoinObstacle is { } obstacle
                     ? $"start the other nodes, or check the network: {obstacle}"
                     : "if this lasts, check its seeds and its log");
-        else if (status is { IsLoading: true, IsSpare: false, AwaitedMajority: null, Rival: null }
+        else if (status is { IsLoading: true, IsSpare: false, AwaitedMajority: null, Rival: null, Shortage: null }
             && status.Upkeep.DamageQuestion is null)
             yield return new("ready", "the node is loading", "wait; 'session' in INFO shows the progress");
         else if (status is { AwaitsVote: true, IsLoading: false })
@@ -89,6 +89,8 @@ public static class Concerns
                 "check the data folder's free space and permissions");
         foreach (var setAside in status.Log.SetAsideConcerns)
             yield return setAside;
+        if (status.Shortage is { } shortage)
+            yield return new("memory", ShortageText.Cause(shortage), ShortageText.Remedy(shortage));
         if (status.AwaitedMajority is { } awaited)
             yield return new("ready", $"this node is not serving yet: {awaited}",
                 status.AwaitsSeeds

@@ -7,6 +7,9 @@ namespace KvStore.Node.Observation;
 /// <summary>The memory of the machine or container, and whether <c>kv.limits.memory</c> fits into it.</summary>
 public static class MachineMemory
 {
+    /// <summary>The runtime and its heap during a load, without the pages of its code.</summary>
+    private const long LoadingRuntimeBytes = 48 << 20;
+
     /// <summary>The memory that this process may use, as of its start.</summary>
     public static long Bytes { get; } = Measure(GC.GetGCMemoryInfo());
 
@@ -19,6 +22,16 @@ public static class MachineMemory
         // Half of the default budget, which is the largest share of any one use.
         var buffers = Math.Min(physicalBytes / 8, configuredBufferBytes > 0 ? configuredBufferBytes : long.MaxValue);
         return Math.Max(physicalBytes / 2, physicalBytes - MemoryAccount.RuntimeBytes - backlogBytes - buffers);
+    }
+
+    /// <summary>
+    /// The data above which a node that loads would be killed. It has no clients, so it may use most of what the
+    /// capacity leaves to them. A node at its ceiling needs a part of that for tombstones and holes.
+    /// </summary>
+    public static long LoadLimit(long physicalBytes, long backlogBytes, long capacityBytes)
+    {
+        var usableBytes = Math.Max(physicalBytes - LoadingRuntimeBytes - backlogBytes, physicalBytes * 2 / 3);
+        return capacityBytes + (Math.Max(0, usableBytes - capacityBytes) * 7 / 8);
     }
 
     /// <summary>The threshold of high load is 90 % of the physical memory, whatever limit the heap has.</summary>

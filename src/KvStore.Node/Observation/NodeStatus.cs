@@ -1,6 +1,7 @@
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Shards;
 using KvStore.Commands.Views.Statistics;
+using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.Lifecycle;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
@@ -122,7 +123,10 @@ public sealed record NodeStatus
     /// <summary>Why <c>kv.cluster.wait-for-majority</c> keeps the node from serving; null if it does not.</summary>
     public string? AwaitedMajority { get; init; }
 
-    /// <summary>Whether that wait is due to <c>kv.cluster.wait-for-seeds</c> instead.</summary>
+    /// <summary>Why the node has stopped loading; null if it has not.</summary>
+    public MemoryShortage? Shortage { get; init; }
+
+    /// <summary>Whether <see cref="AwaitedMajority"/> is due to <c>kv.cluster.wait-for-seeds</c> instead.</summary>
     internal bool AwaitsSeeds { get; init; }
 
     /// <summary>Why the node is in no cluster; null if it is in one.</summary>

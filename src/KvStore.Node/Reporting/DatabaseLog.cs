@@ -19,6 +19,7 @@ internal sealed class DatabaseLog(ILoggingAdapter log, Replica replica)
     private IReadOnlyList<CommitFork> _forks = [];
     private long _forgotten;
     private VersionStamp _flush;
+    private bool _hasStoppedLoading;
 
     /// <summary>Called with every tick.</summary>
     public void Observe()
@@ -28,6 +29,17 @@ internal sealed class DatabaseLog(ILoggingAdapter log, Replica replica)
         ObserveForks();
         ObserveForgotten();
         ObserveFlush();
+        ObserveShortage();
+    }
+
+    private void ObserveShortage()
+    {
+        var shortage = replica.Status.Shortage;
+        if (shortage is not null && !_hasStoppedLoading)
+            log.Error("{0}; {1}", ShortageText.Cause(shortage), ShortageText.Remedy(shortage));
+        else if (shortage is null && _hasStoppedLoading)
+            log.Info("the node goes on loading, because the data fits its memory again");
+        _hasStoppedLoading = shortage is not null;
     }
 
     private void ObserveFlush()

@@ -66,6 +66,7 @@ internal sealed class StatusReporter(
             Rival = replica.Administration.Rival,
             Forks = replica.Administration.Forks,
             AwaitedMajority = replica.Administration.AwaitedMajority,
+            Shortage = replica.Status.Shortage,
             AwaitsSeeds = replica.Administration.AwaitsSeeds,
             JoinObstacle = healing.JoinObstacle,
             AwaitsVote = replica.Quorum.AwaitsVote,

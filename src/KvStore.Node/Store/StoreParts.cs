@@ -65,6 +65,10 @@ internal sealed record StoreParts(
                 ? capacity
                 : MachineMemory.Capacity(physicalBytes, node.Replica.BacklogBytes, node.Gateway?.BufferBytes ?? 0),
         };
+        settings = settings with
+        {
+            LoadLimitBytes = MachineMemory.LoadLimit(physicalBytes, settings.BacklogBytes, settings.CapacityBytes),
+        };
         var replica = new Replica(settings, identity.Incarnation, identity.HashSeed, member: "", identity.ReplicaId);
         Advance(replica, time, time.GetTimestamp());
         return replica;

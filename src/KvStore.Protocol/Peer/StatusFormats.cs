@@ -36,6 +36,15 @@ internal static class StatusFormats
         new ByteFormat<PeerMessage, KeysRestored>(
             (byte)'K', Write, ReadRestored,
             static m => m.Keys.Sum(static k => RestoredBytes + k.Key.Length) + sizeof(int)),
+        new ByteFormat<PeerMessage, DataSize>(
+            (byte)'$',
+            static (to, m) =>
+            {
+                to.Incarnation(m.Replica);
+                to.Int64(m.Bytes);
+                to.Flag(m.HasStopped);
+            },
+            static (ref from) => new(from.Incarnation(), from.Number(), from.Flag())),
         new ByteFormat<PeerMessage, GenerationClaim>((byte)'g', Write, ReadClaim, static _ => FixedBytes),
         new ByteFormat<PeerMessage, TermHistory>((byte)'^', Write, ReadTerms),
         new ByteFormat<PeerMessage, ForkNotice>(

@@ -18,7 +18,9 @@ internal sealed partial class Authorization
         var server = views.Server;
         if (server.Stopping && !hasStarted)
             return new(Errors.Stopping, server.WriteRefusal);
-        return new(server.Loading ? Errors.Loading : null, server.WriteRefusal);
+        if (!server.Loading)
+            return new(null, server.WriteRefusal);
+        return new(_replica.Status.Shortage is null ? Errors.Loading : Errors.LoadStopped, server.WriteRefusal);
     }
 
     /// <summary>Why this node runs no write now, whatever its size; null if it may.</summary>

@@ -205,6 +205,17 @@ public sealed class MemoryAccountTests(MemoryAccountTests.Sample sample) : IClas
         client.Resp("PEXPIRETIME hash").ShouldNotBe(":-1");
     }
 
+    [Fact]
+    public void A_node_that_has_stopped_loading_names_the_cause()
+    {
+        using var nodes = TestGroups.OfDefaultGroup(new ReplicaSettings { LoadLimitBytes = 1 << 20 }, "n1", "n2");
+        nodes.Connect("n1").Resp($"SET large {new string('v', 2 << 20)}");
+        nodes.Start("n3", SlotMap.DefaultGroup);
+        nodes.Run(3_000);
+
+        nodes.Connect("n3").Resp("GET large").ShouldStartWith("-LOADING this node has stopped loading, because");
+    }
+
     [Theory]
     [InlineData("leader")]
     [InlineData("linearizable")]

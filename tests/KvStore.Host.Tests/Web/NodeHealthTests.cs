@@ -25,6 +25,18 @@ public sealed class NodeHealthTests
         Reasons(Well with { IsLoading = true, Membership = "joining" }).Count.ShouldBe(2);
     }
 
+    [Theory]
+    [InlineData(false, "restart it with more memory")]
+    [InlineData(true, "a restart would lose the writes")]
+    public void A_node_that_has_stopped_loading_says_what_it_needs(bool hasOnlyCopy, string remedy)
+    {
+        var status = Well with { IsLoading = true, Shortage = new(183 << 20, 184 << 20, 250 << 20, hasOnlyCopy) };
+        var reason = Reasons(status).ShouldHaveSingleItem();
+        reason.ShouldEndWith("it has 183 MiB, has room for 184 MiB, and needs about 250 MiB");
+        Concerns.All(status).Single(concern => concern.Text.StartsWith(reason, StringComparison.Ordinal))
+            .Remedy.ShouldContain(remedy);
+    }
+
     [Fact]
     public void Only_a_ready_node_that_leads_passes_the_leader_check()
     {

@@ -40,6 +40,19 @@ public sealed class MemoryLimitTests : NodeSpec
         MachineMemory.Capacity(machineMb << 20, 16 << 20, buffersMb << 20).ShouldBe(capacityMb << 20);
 
     [Theory]
+    [InlineData(128, 82)]
+    [InlineData(256, 184)]
+    [InlineData(8192, 7992)]
+    public void A_load_may_exceed_the_capacity_by_more_than_a_full_nodes_tombstones_and_holes(
+        long machineMb, long limitMb)
+    {
+        var capacity = MachineMemory.Capacity(machineMb << 20, 16 << 20, 0);
+        var limit = MachineMemory.LoadLimit(machineMb << 20, 16 << 20, capacity);
+        (limit >> 20).ShouldBe(limitMb);
+        limit.ShouldBeGreaterThan(capacity + (capacity / 16) + (capacity / 32));
+    }
+
+    [Theory]
     [InlineData(0, 64)]
     [InlineData(10, 10)]
     public void Configured_sizes_replace_those_of_the_host(long capacityMb, long ceilingMb)

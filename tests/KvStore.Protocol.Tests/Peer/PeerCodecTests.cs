@@ -122,6 +122,7 @@ public sealed class PeerCodecTests
         new CopyConfirmation(new(7), new(8), 9),
         new MutationsPart(3, 9, new Mutations(new(7), 4, 1, new byte[] { 3, 1, 0, 0, 0, 0, 0, 0, 0 })),
         new StillBusy(new(1)),
+        new DataSize(new(1), Bytes: 300_000_000, HasStopped: true),
         new RelayedStatus(new(1), new ReplicaStatus(new(2), "m", "n2", true, 3, VersionVector.Empty)),
         new DiskReport(new(1), DiskCondition.Lagging, DelayMs: 1_700, IsStuck: true),
         new LongScript(new(1), 2, HasEnded: true, 3, [[4], [5, 6]]),

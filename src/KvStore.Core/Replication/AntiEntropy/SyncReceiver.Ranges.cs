@@ -148,6 +148,10 @@ internal sealed partial class SyncReceiver
             return;
         if (!MayMerge(session, chunk.Registry, chunk.Vector, chunk.Collected, chunk.CollectedClock))
             return;
+        var hasRoom = chunk.Step == TransferStep.List || contents.LoadMemory.Admit(chunk.Records.Length);
+        session.LacksMemory |= !hasRoom;
+        if (context.Stage.IsOutOfMemory)
+            return;
         range.Answer = chunk.Answer;
         range.Part++;
         range.Attempts = 0;
@@ -157,7 +161,7 @@ internal sealed partial class SyncReceiver
         if (chunk.Step == TransferStep.List)
             TakeList(session, range, chunk);
         else
-            MergeEntries(session, range, chunk);
+            MergeEntries(session, range, chunk, hasRoom);
         if (chunk.More)
             return;
         context.Counters.ChunksReceived++;
@@ -260,7 +264,7 @@ internal sealed partial class SyncReceiver
         context.Outbox.Persist(new FlushVersionItem(flushVersion));
     }
 
-    private void MergeEntries(SyncSession session, SyncRange range, TransferChunk chunk)
+    private void MergeEntries(SyncSession session, SyncRange range, TransferChunk chunk, bool hasRoom)
     {
         var all = chunk.Records.Span;
         var records = new RecordsAhead(contents.Keyspace, all, chunk.Count, IncarnationId.None);
@@ -273,6 +277,9 @@ internal sealed partial class SyncReceiver
         {
             var from = all.Length - records.Rest.Length;
             var record = records.Read();
+            // Deletions make room. The repair of a suspect slot must see all that the donor has.
+            if (!hasRoom && !hasSuspects && record.Kind is RecordKind.Value or RecordKind.ValueRun)
+                continue;
             if (!(hasSuspects ? suspects.Merge(session, range, chunk, record) : stream.Merge(record)))
                 continue;
             var to = all.Length - records.Rest.Length;

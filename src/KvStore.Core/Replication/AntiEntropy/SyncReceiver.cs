@@ -66,6 +66,8 @@ internal sealed partial class SyncReceiver(
     /// <summary>Begins a session with a peer.</summary>
     public void Start(Peer donor, SyncSessionReason reason)
     {
+        if (context.Stage.IsOutOfMemory)
+            return;
         donor.DueSync = SyncSessionReason.None;
         var isWhole = !context.Stage.IsServing && contents.Keyspace.Count * WorthComparing <= donor.Entries;
         _session = new SyncSession(donor.Replica, ++_sessions, reason, isWhole, peers.Registry.Hash)
@@ -134,6 +136,8 @@ internal sealed partial class SyncReceiver(
     public void Check()
     {
         FollowRegistry();
+        if (context.Stage.IsOutOfMemory)
+            Abandon();
         if (_session is not { } session)
             return;
         if (peers.Find(session.Donor) is not { } donor)
@@ -198,6 +202,11 @@ internal sealed partial class SyncReceiver(
         if (session.Ranges.Count > 0)
             return;
         _session = null;
+        if (session.LacksMemory)
+        {
+            contents.LoadMemory.OnDeletionsTaken();
+            return;
+        }
         _completed = session;
         context.Counters.SyncSessionsCompleted++;
         if (session.IsWhole)

@@ -41,6 +41,7 @@ internal sealed class Contents : IDisposable
         Coolable = new(Keyspace);
         TombstoneBudget = new(context, this);
         Capacity = new(context, this);
+        LoadMemory = new(context, Keyspace, Capacity.Derived);
     }
 
     public Keyspace Keyspace { get; }
@@ -48,6 +49,8 @@ internal sealed class Contents : IDisposable
     public TombstoneBudget TombstoneBudget { get; }
 
     public Capacity Capacity { get; }
+
+    public LoadMemory LoadMemory { get; }
 
     public KeyExpiry Expiry { get; }
 

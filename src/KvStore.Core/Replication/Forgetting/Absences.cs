@@ -42,7 +42,7 @@ internal sealed class Absences(
             if (!_all.TryGetValue(entry.ReplicaId, out var absence))
                 _all[entry.ReplicaId] = absence = new();
             var (isHeard, status) = (IsHeard(entry.ReplicaId), registrations.ReportOf(entry.ReplicaId)?.Status);
-            absence.SilentMs = isHeard ? 0 : absence.SilentMs + passedMs;
+            absence.SilentMs = isHeard && !HasStoppedLoading(entry) ? 0 : absence.SilentMs + passedMs;
             var isStuck = peers.All.Any(peer => peer.ReplicaId == entry.ReplicaId && peer.Health.IsStuck);
             absence.StuckMs = isStuck ? absence.StuckMs + passedMs : 0;
             if (!tombstones.HasAny || Covers(status?.Synced ?? VersionVector.Empty, absence.Target))
@@ -61,6 +61,10 @@ internal sealed class Absences(
                 absence.DisagreedMs += passedMs;
         }
     }
+
+    // It may never serve, so it is waited for no longer than a dead one.
+    private bool HasStoppedLoading(RegisteredReplica entry) => peers.All.Any(peer => peer.ReplicaId == entry.ReplicaId
+        && context.ElapsedMs - peer.StoppedLoadingMs < context.Times.TimeoutMs);
 
     // A load may take long, and reports nothing as synced. A replica that stores the registry has a working disk.
     private bool IsLoading(RegisteredReplica entry) => peers.All.Any(

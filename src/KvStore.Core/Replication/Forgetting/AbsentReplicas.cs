@@ -127,8 +127,8 @@ internal sealed class AbsentReplicas(
             : fullMs;
     }
 
-    private bool HasSuccessor(RegisteredReplica entry) =>
-        Registry.Current.Any(other => other.Name == entry.Name && other.Complete && IsHeard(other.ReplicaId));
+    private bool HasSuccessor(RegisteredReplica entry) => Registry.Current.Any(other =>
+        other.ReplicaId != entry.ReplicaId && other.Name == entry.Name && other.Complete && IsHeard(other.ReplicaId));
 
     // A spare waits for a place in a group, a replica that has joined since for a vote, and an upgrade for all.
     private bool IsAwaited() =>

@@ -45,6 +45,12 @@ internal sealed class Bootstrap(
             return;
         if (context.Stage is { IsDisputed: true, IsComplete: true })
             return;
+        // It neither loads nor registers again, so the group goes on without it.
+        if (context.Stage.IsOutOfMemory && peers.Serving().Any())
+        {
+            _target = null;
+            return;
+        }
         // The minority that serves may be the sick part. The rest of its writes then arrive as after a partition.
         // A repair needs all of them first, and so does a merge, which could overwrite them.
         if (_target is var (chosen, _) && _quorum.IsMajorityHeldUpBy(chosen)

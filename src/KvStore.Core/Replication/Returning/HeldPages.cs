@@ -10,13 +10,16 @@ internal sealed class HeldPages(IHeldValues? source = null)
     private const int PageBytes = 64 * 1024;
 
     /// <summary>A shorter value would gain little from a stub, and cost a read.</summary>
-    private const int LeastStubbedBytes = 64;
+    public const int LeastStubbedBytes = 64;
 
     private readonly List<(ReadOnlyMemory<byte> Writes, IHeldValues? Source)> _pages = [];
     private ByteWriter? _open;
 
     /// <summary>The size of the closed pages, with their values.</summary>
     public long Bytes { get; private set; }
+
+    /// <summary>Their size in memory, with stubs in place of values.</summary>
+    public long MemoryBytes { get; private set; }
 
     /// <summary>The number of closed pages.</summary>
     public int Count => _pages.Count;
@@ -81,7 +84,7 @@ internal sealed class HeldPages(IHeldValues? source = null)
     public HeldPages Close()
     {
         if (_open is not null)
-            _pages.Add((_open.ToArray(), source));
+            AddPage(_open.ToArray(), source);
         Bytes += _open?.Length ?? 0;
         _open = null;
         return this;
@@ -91,12 +94,12 @@ internal sealed class HeldPages(IHeldValues? source = null)
     public void AddLogged(ReadOnlyMemory<byte> page, HeldStorage? storage)
     {
         Bytes += page.Length;
-        if (storage is not { Blocks.IsOpen: true } || Bytes <= storage.StepBytes)
+        if (storage is not ({ Blocks.IsOpen: true } or { HasLog: false }) || Bytes <= storage.StepBytes)
         {
-            _pages.Add((page, null));
+            AddPage(page, values: null);
             return;
         }
-        var logged = new LoggedPage(storage.Blocks.Add(page));
+        var logged = storage.Blocks.IsOpen ? new LoggedPage(storage.Blocks.Add(page)) : null;
         var leastBytes = Math.Min(storage.LeastColdBytes, LeastStubbedBytes);
         var outline = new ByteWriter(Math.Min(page.Length, PageBytes));
         for (var rest = page; !rest.IsEmpty;)
@@ -105,23 +108,37 @@ internal sealed class HeldPages(IHeldValues? source = null)
             // The value ends the write.
             var offset = page.Length - rest.Length - write.Length;
             if (write.Length >= leastBytes)
-                write = write.WithStub(logged, new(ContentHash.OfValue(write.Value.Span), write.Length, offset));
+                write = logged?.Stub(write, offset) ?? storage.Values.Add(write);
             write.WriteTo(outline);
         }
-        _pages.Add((outline.ToArray(), logged));
-        IsCold = true;
+        AddPage(outline.ToArray(), (IHeldValues?)logged ?? storage.Values);
+        IsCold |= logged is not null;
+    }
+
+    private void AddPage(ReadOnlyMemory<byte> writes, IHeldValues? values)
+    {
+        _pages.Add((writes, values));
+        MemoryBytes += writes.Length;
     }
 
     private sealed class LoggedPage(ColdBlock block) : IHeldValues
     {
         public ColdBlock Block => block;
 
+        public HeldWrite Stub(in HeldWrite write, int offset) =>
+            write.WithStub(this, new(ContentHash.OfValue(write.Value.Span), write.Length, offset));
+
         public HeldWrite Load(in HeldWrite write) =>
             write.WithValue(block.Read(write.Stub.Offset, write.Stub.Length, write.Stub.Hash));
+
+        public void Release(in HeldWrite write)
+        {
+            // It is only on disk.
+        }
     }
 }
 
-/// <summary>Decides which held writes leave memory. None do without a data folder.</summary>
+/// <summary>Keeps the values of a large return: in the log, or else in <see cref="Values"/>.</summary>
 internal sealed class HeldStorage(ReplicaContext context, ColdTier tier)
 {
     /// <summary>A few milliseconds of reading and logging.</summary>
@@ -138,4 +155,8 @@ internal sealed class HeldStorage(ReplicaContext context, ColdTier tier)
     public int LeastColdBytes => context.Settings.LeastColdBytes;
 
     public ColdBlocks Blocks => tier.Blocks;
+
+    public bool HasLog => context.Settings.Durable;
+
+    public HeldValues Values { get; } = new(context.HashSeed);
 }

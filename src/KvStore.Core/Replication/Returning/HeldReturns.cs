@@ -15,8 +15,10 @@ namespace KvStore.Core.Replication.Returning;
 //
 // An outline takes about 200 bytes of memory for each write, besides its name.
 //
-// A value that cannot be read is never left out: the return waits for it, and logs why. A node without a data folder
-// takes the same steps, but all its pages stay in memory.
+// A value that cannot be read is never left out: the return waits for it, and logs why.
+//
+// A node without a data folder takes the same steps, with HeldValues in place of the log. If a second copy may not fit
+// (LoadMemory), it moves each value: out of the old keyspace in step 2, and into the new one in step 4.
 
 /// <summary>The writes that a replica had and the majority lacked, when it learned that it was forgotten.</summary>
 public sealed class HeldReturn
@@ -41,7 +43,10 @@ public sealed class HeldReturn
     /// <summary>Its writes while it <see cref="IsInKeyspace"/>. After a restart they must be found again.</summary>
     internal IEnumerable<HeldWrite>? Outline { get; set; }
 
-    internal IEnumerable<HeldWrite> Writes => Outline ?? Pages.Writes;
+    /// <summary>The memory of that.</summary>
+    internal long OutlineBytes { get; set; }
+
+    internal IEnumerable<HeldWrite> Writes => Outline ?? Pages.Writes.Where(static write => !write.IsReleased);
 
     internal bool IsLogged => Item.Obstacle != MergeObstacle.OldProtocol;
 
@@ -55,7 +60,7 @@ public sealed class HeldReturn
 /// Keeps the unfinished returns of a replica in memory and in its log, oldest first. There are several only if it is
 /// forgotten again, or its owner cannot write their files.
 /// </summary>
-internal sealed class HeldReturns(ReplicaContext context, HeldStorage storage)
+internal sealed class HeldReturns(ReplicaContext context, HeldStorage storage, LoadMemory memory)
 {
     /// <summary>Only a node without a log runs on while it cannot write a file. It then drops the oldest.</summary>
     private const int MaxUnsaved = 16;
@@ -65,6 +70,8 @@ internal sealed class HeldReturns(ReplicaContext context, HeldStorage storage)
     private readonly List<HeldReturn> _all = [];
     private HeldPages _restored = new();
     private HeldCopy? _copy;
+
+    public HeldStorage Storage => storage;
 
     public IReadOnlyList<HeldReturn> All => _all;
 
@@ -104,11 +111,12 @@ internal sealed class HeldReturns(ReplicaContext context, HeldStorage storage)
 
     /// <summary>Holds writes of the keyspace. If they exceed one step, their values stay there for now.</summary>
     /// <exception cref="Storage.Cold.UnreadableValueException">Nothing is held.</exception>
-    public void Hold(ReturnItem item, IEnumerable<HeldWrite> writes)
+    public void Hold(ReturnItem item, IEnumerable<HeldWrite>? writes, long outlineBytes)
     {
-        if (writes.Sum(static write => write.PayloadBytes) > storage.StepBytes)
+        if (writes is null || writes.Sum(static write => write.PayloadBytes) > storage.StepBytes)
         {
-            Add(new(item with { Pages = ReturnItem.InKeyspace }, new()) { Outline = writes });
+            item = item with { Pages = ReturnItem.InKeyspace };
+            Add(new(item, new()) { Outline = writes, OutlineBytes = writes is null ? 0 : outlineBytes });
             return;
         }
         var pages = HeldPages.Load(writes);
@@ -125,9 +133,10 @@ internal sealed class HeldReturns(ReplicaContext context, HeldStorage storage)
     /// <summary>Logs the next values of a return that <see cref="HeldReturn.NeedsCopy"/>.</summary>
     public void CopyStep(HeldReturn held)
     {
-        if (TryCopy(held.Item.Id, held.Writes) is not { } pages)
+        if (TryCopy(held.Item.Id, held.Writes, mayMove: !storage.HasLog) is not { } pages)
             return;
-        (held.Pages, held.Outline, held.Item) = (pages, null, held.Item with { Pages = pages.Count });
+        (held.Pages, held.Item) = (pages, held.Item with { Pages = pages.Count });
+        (held.Outline, held.OutlineBytes) = (null, 0);
         Enter(held, held.Item.Phase);
     }
 
@@ -161,7 +170,7 @@ internal sealed class HeldReturns(ReplicaContext context, HeldStorage storage)
         var id = new ReplicaId(held.Item.Id.Value ^ PartBit);
         if (writes.Count == 0 || !HasFolder || Find(id) is not null)
             return true;
-        if (TryCopy(id, writes) is not { } pages)
+        if (TryCopy(id, writes, mayMove: false) is not { } pages)
             return false;
         var part = new HeldReturn(held.Item with { Id = id, Pages = pages.Count }, pages);
         Keep(part);
@@ -176,6 +185,7 @@ internal sealed class HeldReturns(ReplicaContext context, HeldStorage storage)
         // It points into the reader's buffer.
         if (page.Index == _restored.Count)
             _restored.AddLogged(page.Writes.ToArray(), storage);
+        Account();
     }
 
     // Pages are missing only if the operator has accepted damage.
@@ -192,6 +202,10 @@ internal sealed class HeldReturns(ReplicaContext context, HeldStorage storage)
         Update(held, item with { Pages = held.Item.Pages });
     }
 
+    /// <summary>Reports the memory of all held writes.</summary>
+    public void Account() => memory.HeldBytes = _all.Sum(static held => held.Pages.MemoryBytes + held.OutlineBytes)
+        + _restored.MemoryBytes + (_copy?.Pages.MemoryBytes ?? 0) + storage.Values.MemoryBytes;
+
     private void Keep(HeldReturn held)
     {
         if (!context.Settings.Durable && _all.Count >= MaxUnsaved && Unsaved is { } oldest)
@@ -199,11 +213,18 @@ internal sealed class HeldReturns(ReplicaContext context, HeldStorage storage)
         _all.Add(held);
     }
 
-    private HeldPages? TryCopy(ReplicaId id, IEnumerable<HeldWrite> writes)
+    private HeldPages? TryCopy(ReplicaId id, IEnumerable<HeldWrite> writes, bool mayMove)
     {
         if (_copy?.Id != id)
-            (_copy, _restored) = (new(id, writes.GetEnumerator(), context.Outbox, storage), new());
-        return _copy.Step() ? _copy.Pages : null;
+        {
+            var isMove = mayMove && !memory.FitsCopyOf(writes.Sum(static write => write.PayloadBytes));
+            (_copy, _restored) = (new(id, writes.GetEnumerator(), context.Outbox, storage, isMove), new());
+        }
+        var pages = _copy.Step() ? _copy.Pages : null;
+        if (pages is not null)
+            _copy = null;
+        Account();
+        return pages;
     }
 
     // A replay drops the pages that it has collected when it meets the item of any return.
@@ -211,7 +232,8 @@ internal sealed class HeldReturns(ReplicaContext context, HeldStorage storage)
     {
         foreach (var item in items)
         {
-            _copy = null;
+            if (_copy is not { IsMove: true })
+                _copy = null;
             context.Outbox.Persist(item);
         }
     }
@@ -222,7 +244,11 @@ internal sealed class HeldReturns(ReplicaContext context, HeldStorage storage)
         if (item.Phase == ReturnPhase.Done)
             _all.Remove(held);
         if (_all.Count == 0)
+        {
             storage.Blocks.Clear();
+            storage.Values.Dispose();
+        }
+        Account();
         context.Stage.HasUnmergedWrites = Unmerged is not null;
     }
 }

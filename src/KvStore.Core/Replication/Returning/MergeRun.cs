@@ -30,6 +30,9 @@ internal sealed class MergeRun(Merge merge, HeldKeys keys, bool mayBeAtomic, lon
     /// <summary>The last failed read; null if there was none.</summary>
     public string? Failure { get; private set; }
 
+    /// <summary>About the size of the keys that are merged.</summary>
+    public long MergedBytes { get; private set; }
+
     public bool HasBegun => _last.Piece.End > 0;
 
     public bool IsOver => _last.Piece.End == keys.Count;
@@ -47,6 +50,7 @@ internal sealed class MergeRun(Merge merge, HeldKeys keys, bool mayBeAtomic, lon
                 break;
             merge.Apply(key, values);
             _last = key;
+            MergedBytes += key.MaxBytes;
         }
         scope.EndTransaction();
         stream.PublishPending();

@@ -20,6 +20,12 @@ public sealed class Returns
     /// <summary>An atomic merge is in memory several times, so it may have only this part of the ceiling.</summary>
     private const int AtomicPart = 8;
 
+    /// <summary>An atomic merge is in the keyspace, in a message that grows, and in the log's buffer.</summary>
+    private const int AtomicCopies = 4;
+
+    /// <summary>The memory for sorting the held writes by key.</summary>
+    private const int RankBytesPerWrite = 64;
+
     /// <summary>Every status prompts a slice too, and a large group must not multiply the rate.</summary>
     private const long SliceIntervalMs = 50;
 
@@ -43,7 +49,8 @@ public sealed class Returns
         Rebuild rebuild)
     {
         (_context, _peers, _contents, _stream, _writes) = (context, peers, contents, stream, writes);
-        (Held, Rebuild, Uncopied) = (new(context, new(context, tier)), rebuild, new(context, peers, stream));
+        Held = new(context, new(context, tier), contents.LoadMemory);
+        (Rebuild, Uncopied) = (rebuild, new(context, peers, stream));
     }
 
     /// <summary>
@@ -82,6 +89,8 @@ public sealed class Returns
         && Majority(_peers.Registry) is { Count: > 0 } majority
         && !_peers.All.Any(peer => peer.Health.IsHeard && _peers.IsReachable(peer)
             && majority.Exists(entry => entry.Name == peer.Name));
+
+    private LoadMemory Memory => _contents.LoadMemory;
 
     // A return writes as much as a client could, so it must leave the next snapshot its space too.
     private bool AwaitsDiskRoom => _contents.Capacity.Disk.Own.HoldsWriters;
@@ -129,14 +138,21 @@ public sealed class Returns
         // The records after the damage may have merged some of them.
         if (held.Outline is null && _context.Stage.Salvage is not null)
             Held.SetAside(held, MergeObstacle.UnknownCutoff);
-        held.Outline = WritesOf(held);
-        if (!AwaitsDiskRoom)
+        if (held.Outline is null && !TryFindOutline(held))
+            return;
+        // A move must not outrun the compaction that frees the old keyspace.
+        var awaitsMemory = _contents.Keyspace.Arena.IsCompacting && !Memory.Fits(Held.Storage.StepBytes);
+        if (!AwaitsDiskRoom && !awaitsMemory && !MustSetAside)
             Held.CopyStep(held);
     }
 
-    /// <summary>Drops the history of the renewals that no return can need.</summary>
+    /// <summary>Frees the merged values, and drops the history of the renewals that no return can need.</summary>
     internal void Tick()
     {
+        Held.Storage.Values.Reclaim();
+        Held.Account();
+        var loggedBytes = Held.Unmerged is { Pages.IsCold: true } cold ? cold.Bytes : 0;
+        Memory.UnmergedBytes = Math.Max(0, loggedBytes - (_run?.MergedBytes ?? 0));
         if (_context.Stage.IsServing && _contents.RenewalHistory.Notes.Count > 0)
             _contents.RenewalHistory.DropReplicated(ReplicatedClock);
     }
@@ -181,7 +197,7 @@ public sealed class Returns
             || (_run ??= Start(next, map)) is not { } run || _context.ElapsedMs < _nextSliceMs)
             return null;
         _nextSliceMs = _context.ElapsedMs + SliceIntervalMs;
-        if (!run.IsOver && !(run.HasBegun && IsBehind))
+        if (!run.IsOver && !(run.HasBegun && IsBehind) && Memory.AdmitMerge(MergeRun.BytesPerSlice))
             run.WriteSlice(_stream, _writes.Scope, _context.LongestAtomicBytes);
         _stampedClock = run.Merge.Clock;
         if (!run.IsOver || !Held.TrySetAsidePart(next, run.Merge.Undecided))
@@ -261,10 +277,33 @@ public sealed class Returns
             : _context.Stage.Salvage is not null ? MergeObstacle.UnknownCutoff
             : MergeObstacle.None;
         var id = _context.Identity.ReplicaId;
-        Held.Hold(new(id, Pages: 0, cutoffs.Seen, cutoffs.Own, ReturnPhase.Loading, obstacle), writes);
+        var item = new ReturnItem(id, Pages: 0, cutoffs.Seen, cutoffs.Own, ReturnPhase.Loading, obstacle);
+        Held.Hold(item, writes, unreplicated.OutlineBytes);
     }
 
-    private IEnumerable<HeldWrite> WritesOf(HeldReturn held) => held is { IsInKeyspace: true, Outline: null }
+    // Only a restart brings more memory. Without a log that would lose the writes, so they go to a file instead.
+    private bool TryFindOutline(HeldReturn held)
+    {
+        if (Memory.NeedsRestart)
+            return false;
+        var unreplicated = new UnreplicatedWrites(_context, _contents, new(held.Item));
+        if (unreplicated.Find() is { } outline)
+        {
+            (held.Outline, held.OutlineBytes) = (outline, unreplicated.OutlineBytes);
+        }
+        else if (_context.Settings is { Durable: false, HasSetAsideFolder: true })
+        {
+            held.Outline = [];
+            _context.Stage.BeginSetAside();
+        }
+        else
+        {
+            Memory.StopUntilRestart(2 * unreplicated.OutlineBytes);
+        }
+        return held.Outline is not null;
+    }
+
+    private IEnumerable<HeldWrite>? WritesOf(HeldReturn held) => held is { IsInKeyspace: true, Outline: null }
         ? new UnreplicatedWrites(_context, _contents, new(held.Item)).Find()
         : held.Writes;
 
@@ -283,12 +322,15 @@ public sealed class Returns
             SetAside(next, MergeObstacle.MovedSlots);
             return null;
         }
+        if (!Memory.AdmitMerge((long)next.Pages.Writes.Count() * RankBytesPerWrite))
+            return null;
         var atomicBytes = Math.Min(
             _contents.Capacity.Memory.LowestBytes is > 0 and var ceiling ? ceiling / AtomicPart : long.MaxValue,
             _context.LongestAtomicBytes);
         var keys = new HeldKeys(next.Pages);
         // The first attempt may have run out of memory.
-        var mayBeAtomic = next.Item.Phase != ReturnPhase.Merging && keys.PayloadBytes <= atomicBytes;
+        var mayBeAtomic = next.Item.Phase != ReturnPhase.Merging && keys.PayloadBytes <= atomicBytes
+            && Memory.Fits(AtomicCopies * keys.PayloadBytes);
         Held.Enter(next, ReturnPhase.Merging);
         _contents.Expiry.ExpireRestored();
         var cutoffs = new Cutoffs(next.Item, _peers.Registry, _stream.Origins);
@@ -306,7 +348,8 @@ public sealed class Returns
     private void SetAside(HeldReturn held, MergeObstacle obstacle)
     {
         var isUncertain = obstacle != MergeObstacle.OtherDatabase
-            && new KnownDeadlines(_contents.RenewalHistory, new(held.Item)).HasOnlyRenewedValue(WritesOf(held));
+            && (WritesOf(held) is not { } writes
+                || new KnownDeadlines(_contents.RenewalHistory, new(held.Item)).HasOnlyRenewedValue(writes));
         Held.SetAside(held, isUncertain ? MergeObstacle.UnknownCutoff : obstacle);
     }
 

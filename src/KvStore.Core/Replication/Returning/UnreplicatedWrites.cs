@@ -15,6 +15,9 @@ internal sealed class UnreplicatedWrites(ReplicaContext context, Contents conten
 {
     private const int EntriesPerStep = 100_000;
 
+    /// <summary>A write's fields without its name and value, and its place in their order.</summary>
+    private const int BytesPerWrite = 96;
+
     /// <summary>The offset in the stub of a chunk that is a part of its string's base.</summary>
     private const int InBase = 1;
 
@@ -24,6 +27,12 @@ internal sealed class UnreplicatedWrites(ReplicaContext context, Contents conten
     /// <summary>Whether the majority is certain to lack every write that was found.</summary>
     public bool AreExact { get; private set; } = true;
 
+    /// <summary>The memory of the outline. Its copy takes as much again.</summary>
+    public long OutlineBytes { get; private set; }
+
+    // A few writes always fit, in the memory that a load leaves to the runtime.
+    private bool Fits => OutlineBytes <= MergeRun.BytesPerSlice || contents.LoadMemory.Fits(2 * OutlineBytes);
+
     private Keyspace Keyspace => contents.Keyspace;
 
     private HeldPages Rest => field ??= new(this);
@@ -32,8 +41,8 @@ internal sealed class UnreplicatedWrites(ReplicaContext context, Contents conten
 
     private HeldPages Deletions => field ??= new(this);
 
-    /// <summary>Walks the keyspace at once, and reads no cold value.</summary>
-    public IEnumerable<HeldWrite> Find()
+    /// <summary>Walks the keyspace at once, and reads no cold value. Null if the outline does not fit.</summary>
+    public IEnumerable<HeldWrite>? Find()
     {
         if (cutoffs.IsEmpty)
             return [];
@@ -44,6 +53,8 @@ internal sealed class UnreplicatedWrites(ReplicaContext context, Contents conten
         foreach (var (key, cause) in _wholeKeys)
             AddWhole(Encoding.Latin1.GetBytes(key), cause);
         _wholeKeys.Clear();
+        if (!Fits)
+            return null;
         var order = Values.Close().Placed.Select(static each => (each.Write.Cause, each.Place)).ToArray();
         Array.Sort(order, Compare);
         return Rest.Close().Writes.Concat(order.Select(each => Values[each.Place])).Concat(Deletions.Close().Writes);
@@ -63,6 +74,14 @@ internal sealed class UnreplicatedWrites(ReplicaContext context, Contents conten
             return write.AsExpired();
         var value = contents.Live.ChunkedString(key).ReadChunk(Chunks.NumberOf(chunk.Member), new byte[Chunks.Bytes]);
         return write.WithValue(value.ToArray());
+    }
+
+    // Other chunks still need the base.
+    void IHeldValues.Release(in HeldWrite write)
+    {
+        var deleted = new EntryView(write.Version with { Clock = write.Version.Clock + 1 }, EntryKind.Deleted, 0, []);
+        if (write.Stub.Offset != InBase)
+            Keyspace.Apply(write.Name.Span, deleted, out _, out _);
     }
 
     void IEntryVisitor.Visit(ReadOnlySpan<byte> key, in EntryView entry)
@@ -172,7 +191,8 @@ internal sealed class UnreplicatedWrites(ReplicaContext context, Contents conten
     // The entry has its effective deadline. A SET or DEL of the key ends a deadline just as PERSIST does.
     private HeldWrite Hold(byte[] name, in EntryView entry, VersionStamp cause)
     {
-        var (length, isLong) = (entry.Length, entry.Length >= context.Settings.LeastColdBytes);
+        var length = entry.Length;
+        var isLong = length >= Math.Min(context.Settings.LeastColdBytes, HeldPages.LeastStubbedBytes);
         var value = isLong ? [] : entry.Value.ToArray();
         var own = Keyspace.TryGet(StorageKey.Parse(name).Owner.ToArray(), out var key) ? key.Version : default;
         var deadline = new Deadline(entry.ExpiresAtMs, Later(own, Keyspace.RuleOf(name).Version));
@@ -185,7 +205,9 @@ internal sealed class UnreplicatedWrites(ReplicaContext context, Contents conten
     {
         AreExact &= cutoffs.IsExact(write.Cause)
             && (!cutoffs.IsUnseen(write.Version) || cutoffs.IsExact(write.Version));
-        pages.Add(write);
+        OutlineBytes += BytesPerWrite + write.Name.Length + write.Stored.Length;
+        if (Fits)
+            pages.Add(write);
     }
 
     private readonly struct Members(

@@ -208,6 +208,9 @@ public sealed record ReplicaSettings
     /// <summary>The data and indexes that fit into the machine; 0 if unknown. Applies without a memory limit.</summary>
     public long CapacityBytes { get; init; }
 
+    /// <summary>The most data that a replica loads, since with more it would be killed; 0 for no limit.</summary>
+    public long LoadLimitBytes { get; init; }
+
     /// <summary>The memory for values that may leave it; 0 for no limit. <c>kv.limits.values-in-memory</c>.</summary>
     public long ValuesInMemoryBytes { get; init; }
 

@@ -28,7 +28,9 @@ internal sealed class StatusBoard(
     /// <remarks>A damaged one counts as incomplete but not as empty, so no empty peer founds a database.</remarks>
     public long Entries => context.Stage is { NeedsDonor: true } or { IsComplete: false, Salvage.Origins.Count: > 0 }
         ? Math.Max(1, contents.Keyspace.Count)
-        : context.Stage is { IsComplete: true, HasUnmergedWrites: true } ? 0 : contents.Keyspace.Count;
+        : context.Stage.IsComplete && LetsOthersGoFirst ? 0 : contents.Keyspace.Count;
+
+    private bool LetsOthersGoFirst => context.Stage.HasUnmergedWrites || context.Stage.IsOutOfMemory;
 
     // Commands wait for these statuses, so a lost one is repeated with the next tick.
     private bool IsInElection => context.Leader is { IsActive: false, Leader: var leader }
