@@ -174,11 +174,9 @@ def volumes(api, pods):
                 for s in api.list("statefulsets", "apis/apps").values()]
 
     for assignments, size in [("memory=1g", "10Gi"), ("memory=8g", "97Gi"), ("memory=8g,storage.size=0.04T", "0.04T"),
-                              ("memory=8g,storage.size=10Gi,storage.allowSmall=true", "10Gi")]:
+                              ("memory=8g,storage.size=10Gi", "10Gi")]:
         expect_in(api.helm("template", CHART, "--set", assignments), f"{{storage: {size}}}")
     yield "the volume follows from the memory"
-    expect_in(release.set("memory=8g,storage.size=32Gi", fails=True), "only 8142m of data fit")
-    yield "a volume that is too small for the memory is refused"
     # The last chart whose volumes ignore the memory.
     run("git", "-C", ROOT, "archive", "-o", pods.work / "old.tar", "5246341e:ops/helm/kvstore")
     shutil.unpack_archive(pods.work / "old.tar", pods.work / "old")
@@ -191,9 +189,8 @@ def volumes(api, pods):
         expect_in(notes, "WARNING: memory is 8g, but only 2510m of data fit into a volume of 10Gi")
         expect(sizes(), ["10Gi"])
     yield "an installation of 0.7.0 keeps its small volumes, with a warning"
-    expect_in(release.set("memory=9g", fails=True), "only 2510m of data fit")
     expect_in(release.set("storage.size=97Gi", fails=True), "has volumes of 10Gi")
-    yield "more memory and another size are refused with the remedy"
+    yield "another size is refused with the remedy"
     release.settle(1)
     before = release.processes()
     # No driver could enlarge the claims here, so this is the rest of the manual's procedure.

@@ -32,8 +32,6 @@ storage:
   # If empty, it is derived from `memory`: 10Gi up to 1g, and about twelve times `memory` above. Set it if you use
   # valuesInMemory, since the data can then exceed `memory`.
   size: ""
-  # Whether to accept a volume of less than four times `memory`, which limits the data before `memory` does.
-  allowSmall: false
   # If empty, the default class.
   className: ""
 

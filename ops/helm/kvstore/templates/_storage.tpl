@@ -42,15 +42,3 @@ memory is {{ .Values.memory }}, but only {{ $fits }}m of data fit into a volume 
 {{- print " volumes of " (include "kvstore.advisedVolume" .) "; see \"Volumes\" in docs/operations/kubernetes.md" }}
 {{- end }}
 {{- end }}
-
-{{/* The running nodes' `memory` in megabytes; 0 before the installation. */}}
-{{- define "kvstore.installedMegabytes" -}}
-{{- $memory := "0m" }}
-{{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
-{{- range dig "spec" "template" "spec" "containers" list $set }}
-  {{- range .env }}
-    {{- if eq .name "KV__LIMITS__MEMORY" }}{{ $memory = .value | default $memory }}{{ end }}
-  {{- end }}
-{{- end }}
-{{- include "kvstore.megabytes" $memory }}
-{{- end }}

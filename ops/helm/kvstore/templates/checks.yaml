@@ -14,14 +14,6 @@
   {{- end }}
 {{- end }}
 
-{{- /* An installation that already has too small a volume must stay upgradable. NOTES.txt warns of it. */}}
-{{- $shortage := include "kvstore.volumeShortage" . }}
-{{- $before := int64 (include "kvstore.installedMegabytes" .) }}
-{{- $grows := gt (int64 (include "kvstore.megabytes" .Values.memory)) $before }}
-{{- if and $shortage $grows (not .Values.storage.allowSmall) }}
-  {{- fail (print $shortage ". storage.allowSmall=true accepts the smaller volume") }}
-{{- end }}
-
 {{- range list "kv.node.name" "kv.group" "kv.replication-factor" "kv.consistency.voters" "kv.consistency.level"
   "kv.discovery.name" "kv.discovery.founders" "kv.limits.memory" "kv.data-folder" "kv.durability" "kv.gateway.port"
   "kv.web.port" "kv.web.enabled" "kv.clients.password" "kv.cluster.secret" "kv.limits.values-in-memory"
