@@ -286,11 +286,7 @@ public sealed partial class Replica : IDisposable
     }
 
     /// <inheritdoc/>
-    public void Dispose()
-    {
-        Returns.Held.Storage.Values.Dispose();
-        _contents.Dispose();
-    }
+    public void Dispose() => _contents.Dispose();
 
     private void OnTimeChanged()
     {

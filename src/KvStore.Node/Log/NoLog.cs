@@ -3,7 +3,6 @@ using KvStore.Core.Log;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
-using KvStore.Node.Disk;
 using KvStore.Node.Reporting;
 using KvStore.Serving.Views;
 
@@ -57,10 +56,10 @@ internal sealed class NoLog(IDisk? disk = null, SetAsideBackups? setAside = null
     };
 
     /// <summary>Returns one that creates a folder when it has something to set aside.</summary>
-    public static NoLog WithFolder(string folder, Replica replica, SetAsideLog log, IActorRef store)
+    public static NoLog WithFolder(IDisk disk, string folder, Replica replica, SetAsideLog log, IActorRef store)
     {
-        var lazy = new LazyDisk(folder) { Completed = done => store.Tell(new DiskCompleted(done), ActorRefs.NoSender) };
-        return new(lazy, new(lazy, folder, replica, log, store));
+        disk.Completed = done => store.Tell(new DiskCompleted(done), ActorRefs.NoSender);
+        return new(disk, new(disk, folder, replica, log, store));
     }
 
     /// <inheritdoc/>

@@ -38,7 +38,7 @@ internal sealed record SetAsideCause(string Name, string Contents, string? Mode 
     // An old protocol or a flush is reported even if the cutoff is unknown too.
     public static SetAsideCause Of(MergeObstacle obstacle) => obstacle switch
     {
-        MergeObstacle.Setting => Unmerged,
+        MergeObstacle.Setting or MergeObstacle.Memory => Unmerged,
         MergeObstacle.MovedSlots => Moved,
         MergeObstacle.OtherDatabase => Other,
         _ => Uncertain,

@@ -59,6 +59,7 @@ internal sealed class SetAsideLog(ILoggingAdapter log, Replica replica)
         MergeObstacle.OldProtocol => "the cluster's upgrade to 0.4.0 is not complete",
         MergeObstacle.Flush => "they follow a FLUSHALL that the majority has not run",
         MergeObstacle.UnknownCutoff => "some may have been deleted since, by the majority or in a damaged log",
+        MergeObstacle.Memory => "this node has no memory for a second copy of them",
         MergeObstacle.MovedSlots => "slots have moved since",
         _ => "this node now belongs to a separately founded database",
     };

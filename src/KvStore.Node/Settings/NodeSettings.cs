@@ -2,6 +2,7 @@ using KvStore.Commands;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Users;
 using KvStore.Commands.Views;
+using KvStore.Core.Log;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
@@ -94,6 +95,9 @@ public sealed record NodeSettings
 
     /// <summary>The folder for the set-aside backups of a node without durability; null for none.</summary>
     public string? SetAsideFolder { get; init; }
+
+    /// <summary>Replaces that folder's disk in a simulation.</summary>
+    internal IDisk? SetAsideDisk { get; init; }
 
     /// <summary>Set by the owner if the peer port admits any process, so that the node can warn.</summary>
     public bool IsPeerPortOpen { get; init; }

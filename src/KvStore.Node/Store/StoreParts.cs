@@ -31,7 +31,8 @@ internal sealed record StoreParts(
         var replica = ReplicaOf(node, link.Cluster);
         var operatorLog = new OperatorLog(logger, replica, node.Time);
         var log = node is { Disk: null, Settings.SetAsideFolder: { } folder }
-            ? NoLog.WithFolder(folder, replica, operatorLog.SetAside, store)
+            ? NoLog.WithFolder(
+                node.Settings.SetAsideDisk ?? new LazyDisk(folder), folder, replica, operatorLog.SetAside, store)
             : StoreDisk.Open(
                 node.Disk, node.Settings.Durability, replica, operatorLog, node.Time, store,
                 share => node.Endpoints.Recovered = share, node.Recovery, HasContacts(node, link.Cluster),

@@ -52,6 +52,9 @@ internal sealed class Demand(Plan plan)
     /// <summary>Whether the data fits into the memory of a node without a limit.</summary>
     public bool FitsMachine(SettingMix settings) => MemoryBytes(settings) < plan.Scale.MemoryBytes * 7 / 16;
 
+    /// <summary>Whether a second copy of the data would fit too.</summary>
+    public bool FitsTwice(SettingMix settings) => 2 * MemoryBytes(settings) < plan.Scale.MemoryBytes * 9 / 16;
+
     /// <summary>Whether the smallest node can load the data.</summary>
     public bool FitsSmallestNode(SettingMix settings) => FitsMachine(settings) && !IsNearDiskLimit(settings);
 

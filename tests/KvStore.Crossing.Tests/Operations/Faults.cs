@@ -51,8 +51,13 @@ internal sealed record Partition(Fill Fill, bool IsBrief) : Operation
         trial.Replies.IsLocal = false;
         if (!IsBrief)
             deployment.Site.Await(() => Forgotten() > before ? null : "the voters do not forget the node");
+        var files = deployment.Figure(node, "set_aside_backups");
         deployment.Site.SetCutOff(node, isCutOff: false);
         deployment.Settle();
+        // Without a log, a return that has no room for a second copy ends in a file. The oracles cannot follow that.
+        var maySetAside = !deployment.Settings.IsDurable && !trial.Demand.FitsTwice(deployment.Settings);
+        if (maySetAside && deployment.Figure(node, "set_aside_backups") > files)
+            new Flush(node, Database: null).Run(trial);
         trial.Data.FollowEvictions(duringWrites: true);
 
         long Forgotten() => deployment.ForgottenByPeerOf(node);

@@ -61,7 +61,7 @@ internal sealed class SimulatedSite : ISite
         machine.Settings = read with
         {
             Gateway = null,
-            SetAsideFolder = null,
+            SetAsideDisk = read.Durability is null ? EmptyDisk(node).Mount() : null,
             Replica = read.Replica with
             {
                 MachineMemoryBytes = _plan.MemoryOf(node),
@@ -72,6 +72,9 @@ internal sealed class SimulatedSite : ISite
         InQueue(() => _cluster.Start(machine));
         RunUntil(() => machine.Process!.Replica is not null);
     }
+
+    private SimulatedDisk EmptyDisk(int node) =>
+        new(Streams.Disk(_plan.Seed, node), DiskFaults.None, (delay, action) => _queue.After(delay, action));
 
     public void Kill(int node) => InQueue(() => _cluster.Kill(_cluster.Machines[node]));
 

@@ -28,16 +28,15 @@ internal sealed class LoadMemory(ReplicaContext context, Keyspace keyspace, Deri
     /// <summary>A recovery needs no buffers for peers, so a replica that has stopped loading can restart.</summary>
     private const long RecoverySlackBytes = 8 << 20;
 
+    /// <summary>An attempt compares all digests, and may transfer much data in vain.</summary>
+    private const long RetryMs = 60_000;
+
     private long _stoppedMs;
     private long _askAtMs;
     private long _refusedBytes;
-    private long _leastNeededBytes;
     private long? _groupBytes;
     private long _triedBytes = long.MaxValue;
     private bool _mayTakeDeletions;
-
-    /// <summary>True after <see cref="StopUntilRestart"/>.</summary>
-    public bool NeedsRestart => _leastNeededBytes > 0;
 
     /// <summary>Null unless it has stopped, and knows by how much it is short.</summary>
     public MemoryShortage? Shortage { get; private set; }
@@ -50,16 +49,19 @@ internal sealed class LoadMemory(ReplicaContext context, Keyspace keyspace, Deri
 
     private bool IsStopped { get => context.Stage.IsOutOfMemory; set => context.Stage.IsOutOfMemory = value; }
 
-    private long LimitBytes => context.Settings.LoadLimitBytes;
+    // An operator's limit replaces this one, as it does the ceiling. The machine may have swap.
+    private long LimitBytes => context.Settings.LoadLimitBytes is > 0 and var bytes
+        ? Math.Max(bytes, context.Settings.MemoryLimitBytes)
+        : 0;
 
     private long MarginBytes => LimitBytes / MarginPart;
 
     private long UsedBytes => keyspace.ResidentBytes + derived.Bytes + HeldBytes;
 
-    public bool Fits(long bytes) => LimitBytes == 0 || UsedBytes + bytes <= LimitBytes;
+    // A guess counts tombstones, so only another attempt shows whether keys were deleted.
+    private bool IsGuessStale => _groupBytes is null && context.ElapsedMs - _stoppedMs >= RetryMs;
 
-    /// <summary>Whether data can be copied instead of moved, with as much again for outlines and holes.</summary>
-    public bool FitsCopyOf(long bytes) => Fits(2 * bytes);
+    public bool Fits(long bytes) => LimitBytes == 0 || UsedBytes + bytes <= LimitBytes;
 
     /// <summary>Whether the replica may take in so many bytes. If not, it stops. One that serves takes all.</summary>
     public bool Admit(long bytes)
@@ -76,13 +78,6 @@ internal sealed class LoadMemory(ReplicaContext context, Keyspace keyspace, Deri
     {
         _mayTakeDeletions = false;
         return Admit(bytes);
-    }
-
-    /// <summary>Stops for a need beside the present keyspace, which no change of the group can lower.</summary>
-    public void StopUntilRestart(long bytes)
-    {
-        _leastNeededBytes = UsedBytes + bytes;
-        Stop(refusedBytes: 0);
     }
 
     /// <summary>Reports the end of a sync session that has left out the values.</summary>
@@ -119,12 +114,14 @@ internal sealed class LoadMemory(ReplicaContext context, Keyspace keyspace, Deri
         var neededBytes = NeededFor(groupBytes);
         var hasRoom = Fits(_refusedBytes + MarginBytes);
         var hasShrunk = neededBytes < _triedBytes - MarginBytes;
-        if (neededBytes <= LimitBytes && (hasRoom || hasShrunk))
+        var isWorthTrying = neededBytes <= LimitBytes && (hasRoom || hasShrunk);
+        if (isWorthTrying || IsGuessStale)
         {
             (IsStopped, Shortage, _triedBytes, _mayTakeDeletions) = (false, null, neededBytes, !hasRoom);
             return;
         }
-        var hasOnlyCopy = !context.Settings.Durable && (HeldBytes > 0 || context.Stage.HasUnmergedWrites);
+        _triedBytes = Math.Max(_triedBytes, neededBytes);
+        var hasOnlyCopy = !context.Settings.Durable && HeldBytes > 0;
         Shortage = new(UsedBytes, LimitBytes, Math.Max(neededBytes, LimitBytes + MarginBytes), hasOnlyCopy);
     }
 
@@ -156,6 +153,6 @@ internal sealed class LoadMemory(ReplicaContext context, Keyspace keyspace, Deri
     {
         var hotShare = (double)keyspace.MemoryBytes / OwnSize().Bytes;
         var dataBytes = (long)((groupBytes + UnmergedBytes) * hotShare);
-        return Math.Max(dataBytes + derived.Bytes + HeldBytes + _refusedBytes, _leastNeededBytes);
+        return dataBytes + derived.Bytes + HeldBytes + _refusedBytes;
     }
 }

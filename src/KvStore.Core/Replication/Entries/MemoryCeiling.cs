@@ -51,18 +51,22 @@ internal sealed class MemoryCeiling(
         };
         Lowest = new(BoundKind.Memory, own, context.Identity.Name);
         foreach (var peer in peers)
-            Lowest = Lowest.Min(peer.ToBound(BoundKind.Memory, RoomOf(peer.Room, cold)));
+            Lowest = Lowest.Min(peer.ToBound(BoundKind.Memory, RoomOf(peer, cold)));
         LowestBytes = Lowest.Bytes;
     }
 
-    // The size of this keyspace up to which a peer has room for it. Either bound is safe. The estimate for all data
-    // is too low until the peer has the cold values too; the bound for the hot data does not depend on them.
-    private long RoomOf(NodeRoom room, long coldBytes)
+    // The size of this keyspace up to which a peer has room for it. Its estimate for all data is too low until it has
+    // the cold values too, and too high if hot data arrives while it is away. The bound for the hot data always holds.
+    private long RoomOf(PeerRoom peer, long coldBytes)
     {
+        var room = peer.Room;
         if (room.MemoryBytes == 0)
             return 0;
-        var byHotData = room.HotMemoryBytes > 0 ? room.HotMemoryBytes + coolable.Bytes : 0;
-        return Math.Max(1, Math.Max(room.MemoryBytes - coldBytes, byHotData));
+        var byAllData = Math.Max(1, room.MemoryBytes - coldBytes);
+        if (room.HotMemoryBytes == 0)
+            return byAllData;
+        var byHotData = room.HotMemoryBytes + coolable.Bytes;
+        return peer.IsAway ? byHotData : Math.Max(byAllData, byHotData);
     }
 
     private long OwnBytes()

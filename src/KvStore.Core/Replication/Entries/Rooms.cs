@@ -33,6 +33,8 @@ internal sealed class Rooms(ReplicaContext context)
         _peers.Clear();
         foreach (var room in item.Peers)
             _peers[room.Node] = room;
+        // The folder may be a copy of a peer's.
+        _peers.Remove(context.Identity.Name);
     }
 
     /// <summary>Takes in the latest reports, and returns the room of each peer.</summary>
@@ -41,7 +43,7 @@ internal sealed class Rooms(ReplicaContext context)
         var rooms = new List<PeerRoom>();
         foreach (var peer in health.All)
         {
-            if (peer.CurrentVerdict is not { } verdict)
+            if (peer.CurrentVerdict is not { } verdict || peer.Name == context.Identity.Name)
                 continue;
             NodeRoom room = new(peer.Name, verdict.CeilingBytes, verdict.HotCeilingBytes, verdict.DiskCeilingBytes);
             rooms.Add(new(room, IsAway: false));

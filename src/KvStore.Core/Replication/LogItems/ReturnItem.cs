@@ -41,6 +41,9 @@ public enum MergeObstacle : byte
 
     /// <summary>The replica has joined or founded another generation.</summary>
     OtherDatabase,
+
+    /// <summary>A replica without a log has no memory for their second copy. So this one is never stored.</summary>
+    Memory,
 }
 
 /// <summary>A page of held writes. It counts only once a <see cref="ReturnItem"/> follows.</summary>

@@ -7,17 +7,13 @@ namespace KvStore.Core.Replication.Returning;
 /// Copies writes with their values into the log, a step at a time and no faster than the log takes them. The pages
 /// count only if their <see cref="ReturnItem"/> follows them before any other, and before a snapshot begins.
 /// </summary>
-/// <remarks>Without a log it may move the values out of the old keyspace, and must then never begin again.</remarks>
-internal sealed class HeldCopy(
-    ReplicaId id, IEnumerator<HeldWrite> writes, Outbox outbox, HeldStorage storage, bool isMove)
+internal sealed class HeldCopy(ReplicaId id, IEnumerator<HeldWrite> writes, Outbox outbox, HeldStorage storage)
 {
     private readonly ByteWriter _page = new();
     private bool _hasNext = writes.MoveNext();
 
     /// <summary>The return.</summary>
     public ReplicaId Id => id;
-
-    public bool IsMove => isMove;
 
     public HeldPages Pages { get; } = new();
 
@@ -36,8 +32,6 @@ internal sealed class HeldCopy(
             var before = _page.Length;
             write.WriteTo(_page);
             bytes += _page.Length - before;
-            if (isMove)
-                writes.Current.Release();
             if (HeldPages.IsFull(_page))
                 LogPage();
         }

@@ -94,12 +94,12 @@ internal sealed class HeldPages(IHeldValues? source = null)
     public void AddLogged(ReadOnlyMemory<byte> page, HeldStorage? storage)
     {
         Bytes += page.Length;
-        if (storage is not ({ Blocks.IsOpen: true } or { HasLog: false }) || Bytes <= storage.StepBytes)
+        if (storage is not { Blocks.IsOpen: true } || Bytes <= storage.StepBytes)
         {
             AddPage(page, values: null);
             return;
         }
-        var logged = storage.Blocks.IsOpen ? new LoggedPage(storage.Blocks.Add(page)) : null;
+        var logged = new LoggedPage(storage.Blocks.Add(page));
         var leastBytes = Math.Min(storage.LeastColdBytes, LeastStubbedBytes);
         var outline = new ByteWriter(Math.Min(page.Length, PageBytes));
         for (var rest = page; !rest.IsEmpty;)
@@ -108,11 +108,11 @@ internal sealed class HeldPages(IHeldValues? source = null)
             // The value ends the write.
             var offset = page.Length - rest.Length - write.Length;
             if (write.Length >= leastBytes)
-                write = logged?.Stub(write, offset) ?? storage.Values.Add(write);
+                write = write.WithStub(logged, new(ContentHash.OfValue(write.Value.Span), write.Length, offset));
             write.WriteTo(outline);
         }
-        AddPage(outline.ToArray(), (IHeldValues?)logged ?? storage.Values);
-        IsCold |= logged is not null;
+        AddPage(outline.ToArray(), logged);
+        IsCold = true;
     }
 
     private void AddPage(ReadOnlyMemory<byte> writes, IHeldValues? values)
@@ -125,20 +125,12 @@ internal sealed class HeldPages(IHeldValues? source = null)
     {
         public ColdBlock Block => block;
 
-        public HeldWrite Stub(in HeldWrite write, int offset) =>
-            write.WithStub(this, new(ContentHash.OfValue(write.Value.Span), write.Length, offset));
-
         public HeldWrite Load(in HeldWrite write) =>
             write.WithValue(block.Read(write.Stub.Offset, write.Stub.Length, write.Stub.Hash));
-
-        public void Release(in HeldWrite write)
-        {
-            // It is only on disk.
-        }
     }
 }
 
-/// <summary>Keeps the values of a large return: in the log, or else in <see cref="Values"/>.</summary>
+/// <summary>Decides which held writes leave memory. None do without a data folder.</summary>
 internal sealed class HeldStorage(ReplicaContext context, ColdTier tier)
 {
     /// <summary>A few milliseconds of reading and logging.</summary>
@@ -155,8 +147,4 @@ internal sealed class HeldStorage(ReplicaContext context, ColdTier tier)
     public int LeastColdBytes => context.Settings.LeastColdBytes;
 
     public ColdBlocks Blocks => tier.Blocks;
-
-    public bool HasLog => context.Settings.Durable;
-
-    public HeldValues Values { get; } = new(context.HashSeed);
 }

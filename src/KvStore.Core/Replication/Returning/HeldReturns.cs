@@ -15,10 +15,11 @@ namespace KvStore.Core.Replication.Returning;
 //
 // An outline takes about 200 bytes of memory for each write, besides its name.
 //
-// A value that cannot be read is never left out: the return waits for it, and logs why.
+// A value that cannot be read is never left out: the return waits for it, and logs why. A node without a data folder
+// takes the same steps, but all its pages stay in memory.
 //
-// A node without a data folder takes the same steps, with HeldValues in place of the log. If a second copy may not fit
-// (LoadMemory), it moves each value: out of the old keyspace in step 2, and into the new one in step 4.
+// A return that does not fit into memory is set aside. If the pages would not fit, the file is written from the old
+// keyspace. If the outline does not fit, the file gets that whole keyspace.
 
 /// <summary>The writes that a replica had and the majority lacked, when it learned that it was forgotten.</summary>
 public sealed class HeldReturn
@@ -46,12 +47,15 @@ public sealed class HeldReturn
     /// <summary>The memory of that.</summary>
     internal long OutlineBytes { get; set; }
 
-    internal IEnumerable<HeldWrite> Writes => Outline ?? Pages.Writes.Where(static write => !write.IsReleased);
+    /// <summary>True if its values are set aside straight from the old keyspace, since a copy would not fit.</summary>
+    internal bool IsTooLarge { get; init; }
+
+    internal IEnumerable<HeldWrite> Writes => Outline ?? Pages.Writes;
 
     internal bool IsLogged => Item.Obstacle != MergeObstacle.OldProtocol;
 
     /// <summary>True while the values have yet to be copied into the log.</summary>
-    internal bool NeedsCopy => IsInKeyspace && IsLogged;
+    internal bool NeedsCopy => IsInKeyspace && IsLogged && !IsTooLarge;
 
     internal IEnumerable<LogItem> Items => IsLogged ? Pages.Items.Append(Item) : [];
 }
@@ -70,8 +74,6 @@ internal sealed class HeldReturns(ReplicaContext context, HeldStorage storage, L
     private readonly List<HeldReturn> _all = [];
     private HeldPages _restored = new();
     private HeldCopy? _copy;
-
-    public HeldStorage Storage => storage;
 
     public IReadOnlyList<HeldReturn> All => _all;
 
@@ -96,7 +98,8 @@ internal sealed class HeldReturns(ReplicaContext context, HeldStorage storage, L
     /// <inheritdoc cref="HeldCopy.Failure"/>
     public string? CopyFailure => _copy?.Failure;
 
-    private bool HasFolder => context.Settings.Durable || context.Settings.HasSetAsideFolder;
+    /// <summary>False if nothing can be set aside.</summary>
+    public bool HasFolder => context.Settings.Durable || context.Settings.HasSetAsideFolder;
 
     public HeldReturn? Find(ReplicaId id) => _all.Find(held => held.Item.Id == id);
 
@@ -110,17 +113,27 @@ internal sealed class HeldReturns(ReplicaContext context, HeldStorage storage, L
     }
 
     /// <summary>Holds writes of the keyspace. If they exceed one step, their values stay there for now.</summary>
+    /// <param name="item">The return.</param>
+    /// <param name="writes">Their outline; null if it does not fit.</param>
+    /// <param name="outlineBytes">Its memory.</param>
     /// <exception cref="Storage.Cold.UnreadableValueException">Nothing is held.</exception>
     public void Hold(ReturnItem item, IEnumerable<HeldWrite>? writes, long outlineBytes)
     {
-        if (writes is null || writes.Sum(static write => write.PayloadBytes) > storage.StepBytes)
+        var inKeyspace = item with { Pages = ReturnItem.InKeyspace };
+        if (writes is null)
         {
-            item = item with { Pages = ReturnItem.InKeyspace };
-            Add(new(item, new()) { Outline = writes, OutlineBytes = writes is null ? 0 : outlineBytes });
+            Add(new(inKeyspace, new()));
             return;
         }
-        var pages = HeldPages.Load(writes);
-        Add(new(item with { Pages = pages.Count }, pages));
+        var payloadBytes = writes.Sum(static write => write.PayloadBytes);
+        if (payloadBytes <= storage.StepBytes)
+        {
+            var pages = HeldPages.Load(writes);
+            Add(new(item with { Pages = pages.Count }, pages));
+            return;
+        }
+        var isTooLarge = !context.Settings.Durable && HasFolder && !memory.Fits(payloadBytes + (2 * outlineBytes));
+        Add(new(inKeyspace, new()) { Outline = writes, OutlineBytes = outlineBytes, IsTooLarge = isTooLarge });
     }
 
     public void Add(HeldReturn held)
@@ -133,7 +146,7 @@ internal sealed class HeldReturns(ReplicaContext context, HeldStorage storage, L
     /// <summary>Logs the next values of a return that <see cref="HeldReturn.NeedsCopy"/>.</summary>
     public void CopyStep(HeldReturn held)
     {
-        if (TryCopy(held.Item.Id, held.Writes, mayMove: !storage.HasLog) is not { } pages)
+        if (TryCopy(held.Item.Id, held.Writes) is not { } pages)
             return;
         (held.Pages, held.Item) = (pages, held.Item with { Pages = pages.Count });
         (held.Outline, held.OutlineBytes) = (null, 0);
@@ -170,7 +183,7 @@ internal sealed class HeldReturns(ReplicaContext context, HeldStorage storage, L
         var id = new ReplicaId(held.Item.Id.Value ^ PartBit);
         if (writes.Count == 0 || !HasFolder || Find(id) is not null)
             return true;
-        if (TryCopy(id, writes, mayMove: false) is not { } pages)
+        if (TryCopy(id, writes) is not { } pages)
             return false;
         var part = new HeldReturn(held.Item with { Id = id, Pages = pages.Count }, pages);
         Keep(part);
@@ -202,9 +215,11 @@ internal sealed class HeldReturns(ReplicaContext context, HeldStorage storage, L
         Update(held, item with { Pages = held.Item.Pages });
     }
 
-    /// <summary>Reports the memory of all held writes.</summary>
-    public void Account() => memory.HeldBytes = _all.Sum(static held => held.Pages.MemoryBytes + held.OutlineBytes)
-        + _restored.MemoryBytes + (_copy?.Pages.MemoryBytes ?? 0) + storage.Values.MemoryBytes;
+    private void Account()
+    {
+        var keptBytes = _all.Sum(static held => held.Pages.MemoryBytes + held.OutlineBytes);
+        memory.HeldBytes = keptBytes + _restored.MemoryBytes;
+    }
 
     private void Keep(HeldReturn held)
     {
@@ -213,18 +228,11 @@ internal sealed class HeldReturns(ReplicaContext context, HeldStorage storage, L
         _all.Add(held);
     }
 
-    private HeldPages? TryCopy(ReplicaId id, IEnumerable<HeldWrite> writes, bool mayMove)
+    private HeldPages? TryCopy(ReplicaId id, IEnumerable<HeldWrite> writes)
     {
         if (_copy?.Id != id)
-        {
-            var isMove = mayMove && !memory.FitsCopyOf(writes.Sum(static write => write.PayloadBytes));
-            (_copy, _restored) = (new(id, writes.GetEnumerator(), context.Outbox, storage, isMove), new());
-        }
-        var pages = _copy.Step() ? _copy.Pages : null;
-        if (pages is not null)
-            _copy = null;
-        Account();
-        return pages;
+            (_copy, _restored) = (new(id, writes.GetEnumerator(), context.Outbox, storage), new());
+        return _copy.Step() ? _copy.Pages : null;
     }
 
     // A replay drops the pages that it has collected when it meets the item of any return.
@@ -232,8 +240,7 @@ internal sealed class HeldReturns(ReplicaContext context, HeldStorage storage, L
     {
         foreach (var item in items)
         {
-            if (_copy is not { IsMove: true })
-                _copy = null;
+            _copy = null;
             context.Outbox.Persist(item);
         }
     }
@@ -244,10 +251,7 @@ internal sealed class HeldReturns(ReplicaContext context, HeldStorage storage, L
         if (item.Phase == ReturnPhase.Done)
             _all.Remove(held);
         if (_all.Count == 0)
-        {
             storage.Blocks.Clear();
-            storage.Values.Dispose();
-        }
         Account();
         context.Stage.HasUnmergedWrites = Unmerged is not null;
     }

@@ -22,20 +22,17 @@ internal readonly record struct Deadline(long Ms, VersionStamp Version)
 }
 
 /// <summary>Takes the place of a held value that is elsewhere. It exists only in memory.</summary>
-/// <param name="Hash">The value's <see cref="ContentHash.OfValue"/>, or the number that its source gave it.</param>
+/// <param name="Hash">The value's <see cref="ContentHash.OfValue"/>, if its source needs that.</param>
 /// <param name="Length">The value's length.</param>
 /// <param name="Offset">Where its source has it.</param>
 [StructLayout(LayoutKind.Sequential)]
 internal readonly record struct HeldStub(ulong Hash, int Length, int Offset);
 
-/// <summary>Has the values of stubs: the old keyspace, a page in the log, or <see cref="HeldValues"/>.</summary>
+/// <summary>Has the values of <see cref="HeldStub"/>s: the old keyspace, or a page in the log.</summary>
 internal interface IHeldValues
 {
     /// <inheritdoc cref="HeldWrite.Load"/>
     HeldWrite Load(in HeldWrite write);
-
-    /// <inheritdoc cref="HeldWrite.Release"/>
-    void Release(in HeldWrite write);
 }
 
 /// <summary>
@@ -77,9 +74,6 @@ internal readonly record struct HeldWrite(
 
     public long PayloadBytes => (long)Name.Length + Length;
 
-    /// <summary>True if a merge has moved its value into the keyspace, so that nothing is left to do for it.</summary>
-    public bool IsReleased => Source is HeldValues values && values.IsReleased(this);
-
     private IHeldValues? Source { get; init; }
 
     public static HeldWrite Read(ref ReadOnlyMemory<byte> rest, IHeldValues? source)
@@ -108,9 +102,6 @@ internal readonly record struct HeldWrite(
     /// <summary>The write with its value. One of the old keyspace may have expired meanwhile.</summary>
     /// <exception cref="Storage.Cold.UnreadableValueException">The value is on disk, and can't be read.</exception>
     public HeldWrite Load() => Source?.Load(this) ?? this;
-
-    /// <summary>Frees the memory of a stub's value, which has been copied to its next place.</summary>
-    public void Release() => Source?.Release(this);
 
     public void WriteTo(ByteWriter to)
     {

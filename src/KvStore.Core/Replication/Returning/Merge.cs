@@ -50,9 +50,6 @@ internal sealed class Merge(
     private Restoration _restoration;
     private bool _isReported;
 
-    // Once set, the values that win leave the held writes.
-    private bool _isMove;
-
     // The deadline of that key, if it has not taken the renewal.
     private long? _keptMs;
 
@@ -73,8 +70,7 @@ internal sealed class Merge(
     public void Apply(HeldKey key, Dictionary<HeldStub, ReadOnlyMemory<byte>> values)
     {
         (_key, _values) = (key.IsFirstPiece ? null : _key, values);
-        _isMove |= key.IsFirstPiece && !contents.LoadMemory.FitsCopyOf(contents.LoadMemory.HeldBytes);
-        foreach (var write in key.Writes.Where(static write => !write.IsReleased))
+        foreach (var write in key.Writes)
             Apply(key, write);
     }
 
@@ -197,8 +193,6 @@ internal sealed class Merge(
         var value = write.IsStub ? _values[write.Stub] : write.Value;
         var entry = new EntryView(Stamp(write.Version), EntryKind.Value, deadlineMs, value.Span);
         Write(name, entry, reportsRestored: isRestored && !_isReported);
-        if (_isMove)
-            write.Release();
         // A whole key is reported once, and a field that was renewed by itself each time.
         _isReported |= isRestored && (_restoration == Restoration.Restored || !isFieldRenewed);
         if (write.Field != default)

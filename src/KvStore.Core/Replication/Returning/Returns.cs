@@ -92,8 +92,13 @@ public sealed class Returns
 
     private LoadMemory Memory => _contents.LoadMemory;
 
+    // With a log, held values are on disk, and a restart with more memory can still merge them.
+    private bool SetsAsideForMemory => !_context.Settings.Durable && Held.HasFolder;
+
     // A return writes as much as a client could, so it must leave the next snapshot its space too.
     private bool AwaitsDiskRoom => _contents.Capacity.Disk.Own.HoldsWriters;
+
+    private bool MayLogReturn => _context.StoredProtocol.Written.Required >= ProtocolVersion.LastingFaults;
 
     // Further slices would pile up in the buffers of the log or of the peers.
     private bool IsBehind => _stream.Window.IsFull || _peers.Health.Disks.Own.Condition == DiskCondition.Full;
@@ -138,19 +143,17 @@ public sealed class Returns
         // The records after the damage may have merged some of them.
         if (held.Outline is null && _context.Stage.Salvage is not null)
             Held.SetAside(held, MergeObstacle.UnknownCutoff);
-        if (held.Outline is null && !TryFindOutline(held))
-            return;
-        // A move must not outrun the compaction that frees the old keyspace.
-        var awaitsMemory = _contents.Keyspace.Arena.IsCompacting && !Memory.Fits(Held.Storage.StepBytes);
-        if (!AwaitsDiskRoom && !awaitsMemory && !MustSetAside)
+        if (held.Outline is null)
+            FindOutline(held);
+        if (!AwaitsDiskRoom && !MustSetAside)
             Held.CopyStep(held);
     }
 
-    /// <summary>Frees the merged values, and drops the history of the renewals that no return can need.</summary>
+    /// <summary>Frees memory for a stopped load, and drops the history of renewals that no return can need.</summary>
     internal void Tick()
     {
-        Held.Storage.Values.Reclaim();
-        Held.Account();
+        if (_context.Stage.IsOutOfMemory && SetsAsideForMemory)
+            Abandon(MergeObstacle.Memory);
         var loggedBytes = Held.Unmerged is { Pages.IsCold: true } cold ? cold.Bytes : 0;
         Memory.UnmergedBytes = Math.Max(0, loggedBytes - (_run?.MergedBytes ?? 0));
         if (_context.Stage.IsServing && _contents.RenewalHistory.Notes.Count > 0)
@@ -165,6 +168,8 @@ public sealed class Returns
         {
             if (each.Item.Obstacle != MergeObstacle.None)
                 Held.Enter(each, ReturnPhase.Saving);
+            else if (each.IsTooLarge)
+                SetAside(each, MergeObstacle.Memory);
             else if (each.Item.Phase == ReturnPhase.Merging)
                 Held.Enter(each, ReturnPhase.Loading);
         }
@@ -261,7 +266,7 @@ public sealed class Returns
 
     private void Hold(Cutoffs cutoffs)
     {
-        var unreplicated = new UnreplicatedWrites(_context, _contents, cutoffs);
+        var unreplicated = Unreplicated(cutoffs);
         var writes = unreplicated.Find();
         var isFlushed = cutoffs.IsUnseen(_contents.Keyspace.FlushVersion);
         if (isFlushed)
@@ -270,7 +275,7 @@ public sealed class Returns
             _stream.Definitions.RevokeIndexDrops();
         }
         var obstacle =
-            _context.StoredProtocol.Written.Required < ProtocolVersion.LastingFaults ? MergeObstacle.OldProtocol
+            !MayLogReturn ? MergeObstacle.OldProtocol
             : isFlushed ? MergeObstacle.Flush
             : !unreplicated.AreExact ? MergeObstacle.UnknownCutoff
             // The records after the damage may have deleted some of them.
@@ -281,30 +286,24 @@ public sealed class Returns
         Held.Hold(item, writes, unreplicated.OutlineBytes);
     }
 
-    // Only a restart brings more memory. Without a log that would lose the writes, so they go to a file instead.
-    private bool TryFindOutline(HeldReturn held)
+    // Giving up is safe only where FindOutline can set the keyspace aside instead.
+    private UnreplicatedWrites Unreplicated(Cutoffs cutoffs) =>
+        new(_context, _contents, cutoffs) { IsBounded = Held.HasFolder && MayLogReturn };
+
+    private void FindOutline(HeldReturn held)
     {
-        if (Memory.NeedsRestart)
-            return false;
-        var unreplicated = new UnreplicatedWrites(_context, _contents, new(held.Item));
+        var unreplicated = Unreplicated(new(held.Item));
         if (unreplicated.Find() is { } outline)
         {
             (held.Outline, held.OutlineBytes) = (outline, unreplicated.OutlineBytes);
+            return;
         }
-        else if (_context.Settings is { Durable: false, HasSetAsideFolder: true })
-        {
-            held.Outline = [];
-            _context.Stage.BeginSetAside();
-        }
-        else
-        {
-            Memory.StopUntilRestart(2 * unreplicated.OutlineBytes);
-        }
-        return held.Outline is not null;
+        held.Outline = [];
+        _context.Stage.BeginSetAside();
     }
 
     private IEnumerable<HeldWrite>? WritesOf(HeldReturn held) => held is { IsInKeyspace: true, Outline: null }
-        ? new UnreplicatedWrites(_context, _contents, new(held.Item)).Find()
+        ? Unreplicated(new(held.Item)).Find()
         : held.Writes;
 
     private MergeRun? Start(HeldReturn next, SlotMap map)
@@ -322,7 +321,13 @@ public sealed class Returns
             SetAside(next, MergeObstacle.MovedSlots);
             return null;
         }
-        if (!Memory.AdmitMerge((long)next.Pages.Writes.Count() * RankBytesPerWrite))
+        var rankBytes = (long)next.Pages.Writes.Count() * RankBytesPerWrite;
+        if (SetsAsideForMemory && !Memory.Fits(rankBytes + next.Bytes))
+        {
+            SetAside(next, MergeObstacle.Memory);
+            return null;
+        }
+        if (!Memory.AdmitMerge(rankBytes))
             return null;
         var atomicBytes = Math.Min(
             _contents.Capacity.Memory.LowestBytes is > 0 and var ceiling ? ceiling / AtomicPart : long.MaxValue,

@@ -30,8 +30,12 @@ internal sealed class UnreplicatedWrites(ReplicaContext context, Contents conten
     /// <summary>The memory of the outline. Its copy takes as much again.</summary>
     public long OutlineBytes { get; private set; }
 
+    /// <summary>Whether to give up an outline that does not fit into memory.</summary>
+    public bool IsBounded { get; init; }
+
     // A few writes always fit, in the memory that a load leaves to the runtime.
-    private bool Fits => OutlineBytes <= MergeRun.BytesPerSlice || contents.LoadMemory.Fits(2 * OutlineBytes);
+    private bool Fits =>
+        !IsBounded || OutlineBytes <= MergeRun.BytesPerSlice || contents.LoadMemory.Fits(2 * OutlineBytes);
 
     private Keyspace Keyspace => contents.Keyspace;
 
@@ -74,14 +78,6 @@ internal sealed class UnreplicatedWrites(ReplicaContext context, Contents conten
             return write.AsExpired();
         var value = contents.Live.ChunkedString(key).ReadChunk(Chunks.NumberOf(chunk.Member), new byte[Chunks.Bytes]);
         return write.WithValue(value.ToArray());
-    }
-
-    // Other chunks still need the base.
-    void IHeldValues.Release(in HeldWrite write)
-    {
-        var deleted = new EntryView(write.Version with { Clock = write.Version.Clock + 1 }, EntryKind.Deleted, 0, []);
-        if (write.Stub.Offset != InBase)
-            Keyspace.Apply(write.Name.Span, deleted, out _, out _);
     }
 
     void IEntryVisitor.Visit(ReadOnlySpan<byte> key, in EntryView entry)

@@ -93,39 +93,62 @@ public sealed class LoadMemoryTests
         ShouldNeed(small, mebibytes: 60);
     }
 
-    [Theory]
-    [InlineData(ValueBytes, 3_000)]
-    [InlineData(1_000, 22_000)]
-    public void A_return_without_a_log_needs_no_second_copy(int valueBytes, int keys)
+    [Fact]
+    public void Before_protocol_20_a_stopped_load_finds_deletions_by_trying_again()
     {
-        using var stage = Stage(durable: false);
-        stage.Outvote(2);
-        Fill(stage, stage.Nodes[2], "own", keys, valueBytes);
-        var digest = ValuesOf(stage.Nodes[2], "own", keys);
-        stage.Cut();
+        using var stage = Stage(with: static s => s with { ProtocolLimit = ProtocolVersion.SafeTogether });
+        var small = RestartAfter(stage, () => Fill(stage, stage.Nodes[0], "a", 6_000));
+        small.Status.Shortage.ShouldNotBeNull();
 
-        PeakUntil(stage, stage.Nodes[2], () => stage.Nodes[0].Data.Count == keys).ShouldBeLessThan(LimitBytes);
-        ShouldAllServe(stage, keys);
-        ValuesOf(stage.Nodes[0], "own", keys).ShouldBe(digest);
+        Delete(stage, "a", 3_000);
+        stage.Cluster.Run(60_000);
+
+        ShouldAllServe(stage, keys: 3_000);
     }
 
     [Fact]
-    public void A_return_that_does_not_fit_beside_the_peers_data_keeps_its_writes_until_it_does()
+    public void A_memory_limit_replaces_the_limit_of_a_load()
+    {
+        using var stage = Stage(replicas: 2, with: static s => s with { MemoryLimitBytes = 2 * LimitBytes });
+        Fill(stage, stage.Nodes[0], "a", 6_000);
+
+        stage.Cluster.Start();
+
+        ShouldAllServe(stage, keys: 6_000);
+    }
+
+    [Fact]
+    public void A_return_without_a_log_merges_its_writes_if_they_fit_twice()
     {
         using var stage = Stage(durable: false);
         stage.Outvote(2);
-        Fill(stage, stage.Nodes[2], "own", 3_000);
-        Fill(stage, stage.Nodes[0], "a", 3_000);
-        var digest = ValuesOf(stage.Nodes[2], "own", 3_000);
+        Fill(stage, stage.Nodes[2], "own", 1_500);
         stage.Heal();
-        stage.Cluster.Run(2 * AbsenceStage.BudgetMs);
 
-        ShouldNeed(stage.Nodes[2], mebibytes: 60);
-        stage.Nodes[2].Status.Shortage!.HasOnlyCopy.ShouldBeTrue();
+        ShouldAllServe(stage, keys: 1_500);
+    }
 
-        Delete(stage, "a", 2_600);
-        ShouldAllServe(stage, keys: 3_400);
-        ValuesOf(stage.Nodes[0], "own", 3_000).ShouldBe(digest);
+    // No room for the copy, for the load beside it, for the merge, and for the outline.
+    [Theory]
+    [InlineData(3_000, ValueBytes, 0, false)]
+    [InlineData(1_500, ValueBytes, 3_000, false)]
+    [InlineData(1_500, ValueBytes, 1_500, false)]
+    [InlineData(130_000, 100, 0, false)]
+    [InlineData(130_000, 100, 0, true)]
+    public void A_return_that_does_not_fit_sets_its_writes_aside_and_serves(
+        int ownKeys, int valueBytes, int peerKeys, bool durable)
+    {
+        using var stage = Stage(durable: durable);
+        stage.Outvote(2);
+        Fill(stage, stage.Nodes[2], "own", ownKeys, valueBytes);
+        Fill(stage, stage.Nodes[0], "a", peerKeys);
+        var returning = stage.Nodes[2];
+        stage.Cut();
+
+        PeakUntil(stage, returning, () => stage.Cluster.SetAside(returning).Count > 0).ShouldBeLessThan(LimitBytes);
+
+        ShouldAllServe(stage, peerKeys);
+        stage.Cluster.SetAside(returning).ShouldHaveSingleItem().Count.ShouldBe(ownKeys);
     }
 
     [Fact]
@@ -141,57 +164,6 @@ public sealed class LoadMemoryTests
         ShouldNeed(stage.Nodes[2], mebibytes: 40);
         Delete(stage, "a", 1_500);
         ShouldAllServe(stage, keys: 1_500);
-    }
-
-    [Fact]
-    public void A_merge_that_begins_again_leaves_out_the_values_that_it_has_moved()
-    {
-        using var stage = Stage(durable: false);
-        stage.Outvote(2);
-        Fill(stage, stage.Nodes[2], "own", 3_000);
-        var digest = ValuesOf(stage.Nodes[2], "own", 3_000);
-        stage.Cut();
-        stage.StepUntil(() => stage.Nodes[0].Data.Count > 1_000);
-        stage.Cut(2);
-        stage.Cluster.Run(AbsenceStage.BudgetMs + 5_000);
-        stage.Heal();
-
-        ShouldAllServe(stage, keys: 3_000);
-        ValuesOf(stage.Nodes[0], "own", 3_000).ShouldBe(digest);
-    }
-
-    [Fact]
-    public void A_move_that_is_interrupted_by_a_set_aside_loses_no_value()
-    {
-        using var stage = Stage(durable: false, with: static s => s with { MergesOnReturn = false });
-        stage.Outvote(2);
-        Fill(stage, stage.Nodes[2], "own", 3_000);
-        stage.Heal();
-
-        stage.Cluster.SetAside(stage.Nodes[2]).ShouldHaveSingleItem().Count.ShouldBe(3_000);
-    }
-
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Writes_whose_outline_does_not_fit_wait_for_a_restart_or_are_set_aside(bool durable)
-    {
-        const int Keys = 130_000;
-        using var stage = Stage(durable: durable);
-        stage.Outvote(2);
-        Fill(stage, stage.Nodes[2], "own", Keys, valueBytes: 100);
-        stage.Heal();
-
-        if (!durable)
-        {
-            stage.Cluster.SetAside(stage.Nodes[2]).ShouldHaveSingleItem().Count.ShouldBe(Keys);
-            ShouldAllServe(stage, keys: 0);
-            return;
-        }
-        stage.Nodes[2].Status.Shortage.ShouldNotBeNull().NeededBytes.ShouldBeGreaterThan(LimitBytes);
-        stage.Cluster.Told = static settings => settings with { LoadLimitBytes = 4 * LimitBytes };
-        RestartAfter(stage, static () => { });
-        ShouldAllServe(stage, Keys);
     }
 
     private static AbsenceStage Stage(
@@ -216,10 +188,6 @@ public sealed class LoadMemoryTests
             r.Writes.Delete(Encoding.UTF8.GetBytes($"{prefix}{key}"));
     });
 
-    private static string ValuesOf(Replica replica, string prefix, int keys) => string.Join(',', Enumerable
-        .Range(0, keys).Select(key => ReplicaCluster.Get(replica, $"{prefix}{key}"))
-        .Select(static value => $"{value?.TrimEnd()}:{value?.Length}"));
-
     private static Replica RestartAfter(AbsenceStage stage, Action absence, int runMs = 5_000)
     {
         var stopped = stage.Nodes[2].Incarnation;
@@ -237,7 +205,7 @@ public sealed class LoadMemoryTests
         var (peakBytes, held) = (0L, replica.Returns.Held);
         stage.StepUntil(() =>
         {
-            var heldBytes = held.All.Sum(static each => each.Pages.MemoryBytes) + held.Storage.Values.MemoryBytes;
+            var heldBytes = held.All.Sum(static each => each.Pages.MemoryBytes);
             peakBytes = Math.Max(peakBytes, replica.Data.MemoryBytes + heldBytes);
             return isReached();
         });
