@@ -13,7 +13,7 @@ internal static class Errors
     public const string Loading = "LOADING KvStore is loading the dataset in memory";
 
     public const string LoadStopped =
-        "LOADING this node has stopped loading, because the data does not fit its memory: use another node";
+        "LOADING this node has stopped loading, because the data does not fit its memory or disk: use another node";
 
     /// <summary>
     /// With the code by which clients know that another node is to be asked, and that nothing was done.

@@ -79,7 +79,7 @@ public sealed partial class Replica
                 Health.Receive(message);
                 break;
             case DataSize size:
-                _contents.LoadMemory.Receive(size, _peers);
+                _contents.LoadLimit.Receive(size, _peers);
                 break;
             case KeysRead read:
                 Data.Reads.Receive(read);

@@ -235,7 +235,7 @@ public sealed partial class Replica : IDisposable
         _status.SendIfDue();
         _repairs.Receiver.Check();
         Upgrades.FollowPeers();
-        _contents.LoadMemory.Tick(_peers);
+        _contents.LoadLimit.Tick(_peers);
         _life.Tick();
         _absent.Tick();
         Returns.Tick();

@@ -187,6 +187,14 @@ public sealed unsafe partial class Keyspace
             _arena.EndCompaction();
     }
 
+    /// <summary>Does all that <see cref="Reclaim"/> has left to do, in one turn.</summary>
+    public void ReclaimAll()
+    {
+        do
+            Reclaim(int.MaxValue);
+        while (_compactedCursor != 0);
+    }
+
     /// <summary>
     /// Removes tombstones from <paramref name="cursor"/> on, in at most <paramref name="buckets"/> buckets; partitions
     /// without a tombstone cost one. The caller knows that no older entry of these keys can come any more.

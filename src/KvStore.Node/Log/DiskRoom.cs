@@ -98,7 +98,7 @@ internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWr
     {
         var (free, dataBytes) = (disk.FreeBytes, NextSnapshotBytes);
         var leftBytes = TrailerBytes + (snapshot.IsActive ? LeftOfSnapshot(dataBytes) : dataBytes);
-        // A replica that is loading serves nobody, and may use the whole disk.
+        // A replica that is loading serves nobody, and LoadLimit bounds its data.
         log.SnapshotBytes = replica.Ready || snapshot.IsActive ? leftBytes + (leftBytes / 16) : 0;
         if (log.Shortage is not null)
             log.RetrySegment();

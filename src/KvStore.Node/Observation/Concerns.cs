@@ -90,7 +90,8 @@ public static class Concerns
         foreach (var setAside in status.Log.SetAsideConcerns)
             yield return setAside;
         if (status.Shortage is { } shortage)
-            yield return new("memory", ShortageText.Cause(shortage), ShortageText.Remedy(shortage));
+            yield return new(
+                ShortageText.NameOf(shortage), ShortageText.Cause(shortage), ShortageText.Remedy(shortage));
         if (status.AwaitedMajority is { } awaited)
             yield return new("ready", $"this node is not serving yet: {awaited}",
                 status.AwaitsSeeds

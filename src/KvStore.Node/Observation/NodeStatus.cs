@@ -124,7 +124,7 @@ public sealed record NodeStatus
     public string? AwaitedMajority { get; init; }
 
     /// <summary>Why the node has stopped loading; null if it has not.</summary>
-    public MemoryShortage? Shortage { get; init; }
+    public LoadShortage? Shortage { get; init; }
 
     /// <summary>Whether <see cref="AwaitedMajority"/> is due to <c>kv.cluster.wait-for-seeds</c> instead.</summary>
     internal bool AwaitsSeeds { get; init; }

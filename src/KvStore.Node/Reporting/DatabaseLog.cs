@@ -38,7 +38,7 @@ internal sealed class DatabaseLog(ILoggingAdapter log, Replica replica)
         if (shortage is not null && !_hasStoppedLoading)
             log.Error("{0}; {1}", ShortageText.Cause(shortage), ShortageText.Remedy(shortage));
         else if (shortage is null && _hasStoppedLoading)
-            log.Info("the node goes on loading, because the data fits its memory again");
+            log.Info("the node goes on loading, because the data may fit now");
         _hasStoppedLoading = shortage is not null;
     }
 

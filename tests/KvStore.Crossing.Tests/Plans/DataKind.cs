@@ -74,7 +74,7 @@ internal sealed record DataKind(string Name, string Add, string Patch, string Re
 
     public bool MayBeCold { get; init; }
 
-    /// <summary>What <see cref="Add"/> writes again beside its own value: a long string's last chunk.</summary>
+    /// <summary>What <see cref="Add"/> writes again beside its own value: a last chunk, or a sketch's blocks.</summary>
     public int RewrittenBytes { get; init; }
 
     /// <summary>False if a key has a single value.</summary>
@@ -118,6 +118,7 @@ internal sealed record DataKind(string Name, string Add, string Patch, string Re
     private static DataKind Of(ModuleSample sample) =>
         new($"{sample.Category}-{sample.Kind}", sample.Add, sample.Add, sample.Read)
         {
+            RewrittenBytes = 8 * 1024,
             Create = sample.Create,
             IsInRedis = false,
             HasValues = false,

@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.Entries;
 using KvStore.Hosting.Web;
 using KvStore.Node.Observation;
 
@@ -30,7 +31,8 @@ public sealed class NodeHealthTests
     [InlineData(true, "a restart would lose the writes")]
     public void A_node_that_has_stopped_loading_says_what_it_needs(bool hasOnlyCopy, string remedy)
     {
-        var status = Well with { IsLoading = true, Shortage = new(183 << 20, 184 << 20, 250 << 20, hasOnlyCopy) };
+        var shortage = new LoadShortage(BoundKind.Memory, 183 << 20, 184 << 20, 250 << 20, hasOnlyCopy);
+        var status = Well with { IsLoading = true, Shortage = shortage };
         var reason = Reasons(status).ShouldHaveSingleItem();
         reason.ShouldEndWith("it has 183 MiB, has room for 184 MiB, and needs about 250 MiB");
         Concerns.All(status).Single(concern => concern.Text.StartsWith(reason, StringComparison.Ordinal))

@@ -133,6 +133,31 @@ public sealed class DiskCeilingTests
         ReplicaOf(small).Disks.Own.Condition.ShouldBe(DiskCondition.Short);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_load_stops_at_half_of_the_disk_and_goes_on_when_there_is_room(bool isEnlarged)
+    {
+        using var stage = new FaultyDiskStage(3);
+        var (leader, small) = (stage.Leader, stage.Followers[0]);
+        Fill(stage, leader, 5 * Fitting).Error.ShouldBeNull();
+        stage.Cluster.Kill(small);
+        small.Disk!.Wipe();
+        small.Disk.Capacity = DiskBytes;
+        stage.Cluster.Start(small);
+        stage.Run(seconds: 30);
+        stage.Ask(small, "INFO doctor").ShouldMatch("does not fit its disk: .* room for 5 MiB, and needs about 19 MiB");
+        stage.Ask(leader, "SET more 1").ShouldBe("OK");
+
+        if (isEnlarged)
+            small.Disk.Capacity = 8 * DiskBytes;
+        else
+            stage.Ask(leader, [.. Enumerable.Range(0, (5 * Fitting) - 9).Select(static i => $"DEL k{i}")]);
+        stage.Run(seconds: 30);
+
+        stage.Ask(small, "DBSIZE").ShouldBe(isEnlarged ? $"{(5 * Fitting) + 1}" : "10");
+    }
+
     [Fact]
     public void The_disk_of_an_absent_node_still_sets_the_ceiling()
     {

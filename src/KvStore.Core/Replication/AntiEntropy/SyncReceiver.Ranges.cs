@@ -148,9 +148,9 @@ internal sealed partial class SyncReceiver
             return;
         if (!MayMerge(session, chunk.Registry, chunk.Vector, chunk.Collected, chunk.CollectedClock))
             return;
-        var hasRoom = chunk.Step == TransferStep.List || contents.LoadMemory.Admit(chunk.Records.Length);
-        session.LacksMemory |= !hasRoom;
-        if (context.Stage.IsOutOfMemory)
+        var hasRoom = chunk.Step == TransferStep.List || contents.LoadLimit.Admit(chunk.Records.Length);
+        session.LacksRoom |= !hasRoom;
+        if (context.Stage.HasStoppedLoading)
             return;
         range.Answer = chunk.Answer;
         range.Part++;

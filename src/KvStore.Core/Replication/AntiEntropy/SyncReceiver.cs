@@ -66,7 +66,7 @@ internal sealed partial class SyncReceiver(
     /// <summary>Begins a session with a peer.</summary>
     public void Start(Peer donor, SyncSessionReason reason)
     {
-        if (context.Stage.IsOutOfMemory)
+        if (context.Stage.HasStoppedLoading)
             return;
         donor.DueSync = SyncSessionReason.None;
         var isWhole = !context.Stage.IsServing && contents.Keyspace.Count * WorthComparing <= donor.Entries;
@@ -136,7 +136,7 @@ internal sealed partial class SyncReceiver(
     public void Check()
     {
         FollowRegistry();
-        if (context.Stage.IsOutOfMemory)
+        if (context.Stage.HasStoppedLoading)
             Abandon();
         if (_session is not { } session)
             return;
@@ -202,9 +202,9 @@ internal sealed partial class SyncReceiver(
         if (session.Ranges.Count > 0)
             return;
         _session = null;
-        if (session.LacksMemory)
+        if (session.LacksRoom)
         {
-            contents.LoadMemory.OnDeletionsTaken();
+            contents.LoadLimit.OnDeletionsTaken();
             return;
         }
         _completed = session;

@@ -63,8 +63,8 @@ internal sealed class SyncSession(IncarnationId donor, ulong id, SyncSessionReas
     /// <summary>Something of the donor's was left out.</summary>
     public bool IsPartial { get; private set; }
 
-    /// <summary>Values were left out for lack of memory, so the session cannot complete.</summary>
-    public bool LacksMemory { get; set; }
+    /// <summary>Values were left out for lack of room, so the session cannot complete.</summary>
+    public bool LacksRoom { get; set; }
 
     /// <summary>What is held when everything has been compared and merged.</summary>
     public VersionVector? Vector { get; private set; }

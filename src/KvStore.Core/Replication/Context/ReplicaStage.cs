@@ -57,8 +57,8 @@ internal sealed class ReplicaStage
     /// <inheritdoc cref="Persistence.NeedsDonor"/>
     public bool NeedsDonor { get; private set; }
 
-    /// <summary>True while it takes in nothing, for lack of memory. Written by <see cref="LoadMemory"/>.</summary>
-    public bool IsOutOfMemory { get; set; }
+    /// <summary>True while it takes in nothing, for lack of room. Written by <see cref="LoadLimit"/>.</summary>
+    public bool HasStoppedLoading { get; set; }
 
     /// <summary>True on the smaller side of diverged histories, which takes no writes and does not start.</summary>
     public bool IsDisputed { get; set; }
@@ -132,7 +132,7 @@ internal sealed class ReplicaStage
         Require(Progress is CatchingUp, "begin to serve");
         Require(!HasUnmergedWrites, "serve before its held writes are merged");
         NeedsDonor = false;
-        IsOutOfMemory = false;
+        HasStoppedLoading = false;
         Advance(new Serving());
     }
 

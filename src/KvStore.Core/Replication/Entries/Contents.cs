@@ -41,7 +41,7 @@ internal sealed class Contents : IDisposable
         Coolable = new(Keyspace);
         TombstoneBudget = new(context, this);
         Capacity = new(context, this);
-        LoadMemory = new(context, Keyspace, Capacity.Derived);
+        LoadLimit = new(context, Keyspace, Capacity);
     }
 
     public Keyspace Keyspace { get; }
@@ -50,7 +50,7 @@ internal sealed class Contents : IDisposable
 
     public Capacity Capacity { get; }
 
-    public LoadMemory LoadMemory { get; }
+    public LoadLimit LoadLimit { get; }
 
     public KeyExpiry Expiry { get; }
 

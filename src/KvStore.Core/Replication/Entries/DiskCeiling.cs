@@ -79,6 +79,9 @@ public sealed class DiskCeiling
     /// <inheritdoc cref="HealthVerdict.DiskLeftBytes"/>
     internal long LeftBytes => OwnBytes > 0 ? OwnBytes : long.MaxValue;
 
+    /// <summary>The most data that this replica can load and still take a snapshot of; 0 if unknown.</summary>
+    internal long LoadBytes => OwnBytes * (_hasPeers ? PartsWithPeers : PartsAlone) / 2;
+
     /// <inheritdoc cref="SnapshotSize.CorrectedBytes"/>
     internal long CorrectedBytes => _size.CorrectedBytes;
 

@@ -46,7 +46,7 @@ internal sealed class Bootstrap(
         if (context.Stage is { IsDisputed: true, IsComplete: true })
             return;
         // It neither loads nor registers again, so the group goes on without it.
-        if (context.Stage.IsOutOfMemory && peers.Serving().Any())
+        if (context.Stage.HasStoppedLoading && peers.Serving().Any())
         {
             _target = null;
             return;

@@ -78,7 +78,7 @@ internal sealed class Peer(IncarnationId replica, string member, HealthTracker h
     /// <summary>Since when it serves and is not registered, as this replica knows it; null where it does not.</summary>
     public long? UnregisteredSinceMs { get; set; }
 
-    /// <summary>When it last said that it lacks the memory to load, in elapsed time; null if it never has.</summary>
+    /// <summary>When it last said that it lacks the room to load, in elapsed time; null if it never has.</summary>
     public long? StoppedLoadingMs { get; set; }
 
     public VersionVector Vector { get; private set; } = VersionVector.Empty;

@@ -1,7 +1,7 @@
 namespace KvStore.Core.Replication.Messages;
 
 /// <summary>
-/// A replica that has stopped loading for lack of memory sends this twice a second, and each serving peer answers with
+/// A replica that has stopped loading for lack of room sends this twice a second, and each serving peer answers with
 /// its own. So it learns when the data fits again. If one is lost, the next says the same.
 /// </summary>
 /// <param name="Replica">The sender.</param>

@@ -92,7 +92,7 @@ internal sealed class Backfills(ReplicaContext context, Registrations registrati
     private void Request(IncarnationId origin, OriginProgress progress)
     {
         // A replica that loads a whole keyspace gets everything with it; asking for it twice would only delay that.
-        if (!context.Stage.IsComplete || context.Stage.IsRecovering || context.Stage.IsOutOfMemory)
+        if (!context.Stage.IsComplete || context.Stage.IsRecovering || context.Stage.HasStoppedLoading)
             return;
         if (!_underWay.TryGetValue(origin, out var backfill))
             _underWay.Add(origin, backfill = new Backfill());

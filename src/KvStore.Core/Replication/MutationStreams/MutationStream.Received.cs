@@ -30,7 +30,7 @@ internal sealed partial class MutationStream
         if (message.Origin == context.Identity.Incarnation || message.Sender == context.Identity.Incarnation)
             return;
         context.Counters.Received += message.Count;
-        if (MayTake(message) && contents.LoadMemory.Admit(message.Records.Length))
+        if (MayTake(message) && contents.LoadLimit.Admit(message.Records.Length))
             Take(message);
         else
             context.Counters.Late += message.Count;

@@ -70,7 +70,7 @@ public sealed class Status
     public bool AreTombstonesPressing => _contents.TombstoneBudget.IsPressing;
 
     /// <summary>Why this replica has stopped loading; null if it has not.</summary>
-    public MemoryShortage? Shortage => _context.Stage.IsServing ? null : _contents.LoadMemory.Shortage;
+    public LoadShortage? Shortage => _context.Stage.IsServing ? null : _contents.LoadLimit.Shortage;
 
     /// <summary>The greatest clock issued, received or recovered, as <c>unixMilliseconds.counter</c>.</summary>
     public string ClockReading
@@ -156,8 +156,8 @@ public sealed class Status
     /// <summary>The mutations accepted but not yet published, for the simulator's invariants.</summary>
     internal PendingMutations Pending => _stream.Origins.Pending;
 
-    /// <inheritdoc cref="LoadMemory.OfRecovery"/>
-    public MemoryShortage? ShortageOfRecovery(double share) => _contents.LoadMemory.OfRecovery(share);
+    /// <inheritdoc cref="LoadLimit.OfRecovery"/>
+    public LoadShortage? ShortageOfRecovery(double share) => _contents.LoadLimit.OfRecovery(share);
 
     /// <summary>The mutations applied here, for every origin including this one.</summary>
     public VersionVector Vector() => _stream.Origins.Vector();

@@ -64,7 +64,7 @@ public sealed class HeldReturn
 /// Keeps the unfinished returns of a replica in memory and in its log, oldest first. There are several only if it is
 /// forgotten again, or its owner cannot write their files.
 /// </summary>
-internal sealed class HeldReturns(ReplicaContext context, HeldStorage storage, LoadMemory memory)
+internal sealed class HeldReturns(ReplicaContext context, HeldStorage storage, LoadLimit memory)
 {
     /// <summary>Only a node without a log runs on while it cannot write a file. It then drops the oldest.</summary>
     private const int MaxUnsaved = 16;

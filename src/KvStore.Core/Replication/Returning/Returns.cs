@@ -49,7 +49,7 @@ public sealed class Returns
         Rebuild rebuild)
     {
         (_context, _peers, _contents, _stream, _writes) = (context, peers, contents, stream, writes);
-        Held = new(context, new(context, tier), contents.LoadMemory);
+        Held = new(context, new(context, tier), contents.LoadLimit);
         (Rebuild, Uncopied) = (rebuild, new(context, peers, stream));
     }
 
@@ -90,7 +90,7 @@ public sealed class Returns
         && !_peers.All.Any(peer => peer.Health.IsHeard && _peers.IsReachable(peer)
             && majority.Exists(entry => entry.Name == peer.Name));
 
-    private LoadMemory Memory => _contents.LoadMemory;
+    private LoadLimit Memory => _contents.LoadLimit;
 
     // With a log, held values are on disk, and a restart with more memory can still merge them.
     private bool SetsAsideForMemory => !_context.Settings.Durable && Held.HasFolder;
@@ -152,7 +152,7 @@ public sealed class Returns
     /// <summary>Frees memory for a stopped load, and drops the history of renewals that no return can need.</summary>
     internal void Tick()
     {
-        if (_context.Stage.IsOutOfMemory && SetsAsideForMemory)
+        if (_context.Stage.HasStoppedLoading && SetsAsideForMemory)
             Abandon(MergeObstacle.Memory);
         var loggedBytes = Held.Unmerged is { Pages.IsCold: true } cold ? cold.Bytes : 0;
         Memory.UnmergedBytes = Math.Max(0, loggedBytes - (_run?.MergedBytes ?? 0));

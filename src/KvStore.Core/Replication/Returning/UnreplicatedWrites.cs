@@ -35,7 +35,7 @@ internal sealed class UnreplicatedWrites(ReplicaContext context, Contents conten
 
     // A few writes always fit, in the memory that a load leaves to the runtime.
     private bool Fits =>
-        !IsBounded || OutlineBytes <= MergeRun.BytesPerSlice || contents.LoadMemory.Fits(2 * OutlineBytes);
+        !IsBounded || OutlineBytes <= MergeRun.BytesPerSlice || contents.LoadLimit.Fits(2 * OutlineBytes);
 
     private Keyspace Keyspace => contents.Keyspace;
 

@@ -30,7 +30,7 @@ internal sealed class StatusBoard(
         ? Math.Max(1, contents.Keyspace.Count)
         : context.Stage.IsComplete && LetsOthersGoFirst ? 0 : contents.Keyspace.Count;
 
-    private bool LetsOthersGoFirst => context.Stage.HasUnmergedWrites || context.Stage.IsOutOfMemory;
+    private bool LetsOthersGoFirst => context.Stage.HasUnmergedWrites || context.Stage.HasStoppedLoading;
 
     // Commands wait for these statuses, so a lost one is repeated with the next tick.
     private bool IsInElection => context.Leader is { IsActive: false, Leader: var leader }

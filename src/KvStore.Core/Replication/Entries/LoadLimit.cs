@@ -3,24 +3,18 @@ using KvStore.Core.Storage;
 namespace KvStore.Core.Replication.Entries;
 
 // Until a replica serves, no ceiling protects it: it takes in whatever its folder and its peers have. So each kind of
-// load asks here first, and the limit is the size at which the system would kill the process.
+// load asks here first. Its memory ends where the system would kill the process. Its disk ends where no snapshot would
+// fit, since it could then never drop the data again.
 //
 // * A recovery ends the process, since only a restart can change its outcome.
 // * A transfer, a backfill, a live mutation, or a step of a return stops the replica. It keeps all that it has, takes
 //   in nothing, and asks its peers for their size (DataSize). They treat it as absent.
 //
-// It goes on when that size fits. Its own memory may still be full of keys that the group has deleted, so its next sync
-// session may take only the deletions. If it then stops again, the group must shrink further before the next attempt.
+// It goes on when that size fits. It may still be full of keys that the group has deleted, so its next sync session may
+// take only the deletions. If it then stops again, the group must shrink further before the next attempt.
 
-/// <summary>Why a replica has stopped loading.</summary>
-/// <param name="UsedBytes">The memory of the data that it has.</param>
-/// <param name="LimitBytes">The data that its memory has room for.</param>
-/// <param name="NeededBytes">An estimate of the room that it needs.</param>
-/// <param name="HasOnlyCopy">True if a restart would lose writes that only this replica has.</param>
-public sealed record MemoryShortage(long UsedBytes, long LimitBytes, long NeededBytes, bool HasOnlyCopy);
-
-/// <summary>Decides whether a load fits into memory, stops one that does not, and lets it go on.</summary>
-internal sealed class LoadMemory(ReplicaContext context, Keyspace keyspace, DerivedMemory derived)
+/// <summary>Decides whether a load fits, stops one that does not, and lets it go on.</summary>
+internal sealed class LoadLimit(ReplicaContext context, Keyspace keyspace, Capacity capacity)
 {
     /// <summary>A stopped load goes on with this part of the limit to spare, so that it does not stop at once.</summary>
     private const int MarginPart = 64;
@@ -31,6 +25,7 @@ internal sealed class LoadMemory(ReplicaContext context, Keyspace keyspace, Deri
     /// <summary>An attempt compares all digests, and may transfer much data in vain.</summary>
     private const long RetryMs = 60_000;
 
+    private BoundKind _lacking;
     private long _stoppedMs;
     private long _askAtMs;
     private long _refusedBytes;
@@ -39,7 +34,7 @@ internal sealed class LoadMemory(ReplicaContext context, Keyspace keyspace, Deri
     private bool _mayTakeDeletions;
 
     /// <summary>Null unless it has stopped, and knows by how much it is short.</summary>
-    public MemoryShortage? Shortage { get; private set; }
+    public LoadShortage? Shortage { get; private set; }
 
     /// <summary>The memory of a return's writes. Written by <see cref="HeldReturns"/>.</summary>
     public long HeldBytes { get; set; }
@@ -47,29 +42,39 @@ internal sealed class LoadMemory(ReplicaContext context, Keyspace keyspace, Deri
     /// <summary>The size of those that are on disk, and that its merge has yet to bring into memory.</summary>
     public long UnmergedBytes { get; set; }
 
-    private bool IsStopped { get => context.Stage.IsOutOfMemory; set => context.Stage.IsOutOfMemory = value; }
+    private bool IsStopped { get => context.Stage.HasStoppedLoading; set => context.Stage.HasStoppedLoading = value; }
 
-    // An operator's limit replaces this one, as it does the ceiling. The machine may have swap.
-    private long LimitBytes => context.Settings.LoadLimitBytes is > 0 and var bytes
-        ? Math.Max(bytes, context.Settings.MemoryLimitBytes)
-        : 0;
+    // An operator's limit replaces a lower one, as it does the ceiling. The machine may have swap.
+    private Room Memory => new(
+        BoundKind.Memory,
+        UsedBytes: keyspace.ResidentBytes + capacity.Derived.Bytes + HeldBytes,
+        LimitBytes: context.Settings.LoadLimitBytes is > 0 and var bytes
+            ? Math.Max(bytes, context.Settings.MemoryLimitBytes)
+            : 0);
 
-    private long MarginBytes => LimitBytes / MarginPart;
-
-    private long UsedBytes => keyspace.ResidentBytes + derived.Bytes + HeldBytes;
+    // Complete contents are worth serving even on a full disk.
+    private Room Disk => context.Stage.IsComplete
+        ? new(BoundKind.Disk, UsedBytes: 0, LimitBytes: 0)
+        : new(BoundKind.Disk, capacity.Disk.DataBytes, capacity.Disk.LoadBytes);
 
     // A guess counts tombstones, so only another attempt shows whether keys were deleted.
     private bool IsGuessStale => _groupBytes is null && context.ElapsedMs - _stoppedMs >= RetryMs;
 
-    public bool Fits(long bytes) => LimitBytes == 0 || UsedBytes + bytes <= LimitBytes;
+    /// <summary>Whether the memory has room for so many more bytes.</summary>
+    public bool Fits(long bytes) => Memory.Fits(bytes);
 
     /// <summary>Whether the replica may take in so many bytes. If not, it stops. One that serves takes all.</summary>
     public bool Admit(long bytes)
     {
-        if (context.Stage.IsServing || context.Stage.IsRecovering || (!IsStopped && Fits(bytes)))
+        if (context.Stage.IsServing || context.Stage.IsRecovering)
             return true;
-        if (!IsStopped && !_mayTakeDeletions)
-            Stop(bytes);
+        if (IsStopped)
+            return false;
+        var tightest = Memory.Fits(bytes) ? Disk : Memory;
+        if (tightest.Fits(bytes))
+            return true;
+        if (!_mayTakeDeletions)
+            Stop(tightest.Kind, bytes);
         return false;
     }
 
@@ -84,9 +89,16 @@ internal sealed class LoadMemory(ReplicaContext context, Keyspace keyspace, Deri
     public void OnDeletionsTaken() => _mayTakeDeletions = false;
 
     /// <summary>The shortage of a recovery that has read a share of its folder; null if it may go on.</summary>
-    public MemoryShortage? OfRecovery(double share) => Fits(-RecoverySlackBytes)
-        ? null
-        : new(UsedBytes, LimitBytes, (long)(UsedBytes / (share > 0 ? share : 1)), HasOnlyCopy: false);
+    public LoadShortage? OfRecovery(double share)
+    {
+        // A replay deletes faster than the ticks free the memory.
+        if (!Fits(0))
+            keyspace.ReclaimAll();
+        if (Fits(-RecoverySlackBytes))
+            return null;
+        var (kind, usedBytes, limitBytes) = Memory;
+        return new(kind, usedBytes, limitBytes, (long)(usedBytes / (share > 0 ? share : 1)), HasOnlyCopy: false);
+    }
 
     public void Receive(DataSize size, Peers peers)
     {
@@ -111,22 +123,27 @@ internal sealed class LoadMemory(ReplicaContext context, Keyspace keyspace, Deri
         AskPeers();
         if ((_groupBytes ?? GuessGroupBytes(peers)) is not { } groupBytes)
             return;
-        var neededBytes = NeededFor(groupBytes);
-        var hasRoom = Fits(_refusedBytes + MarginBytes);
-        var hasShrunk = neededBytes < _triedBytes - MarginBytes;
-        var isWorthTrying = neededBytes <= LimitBytes && (hasRoom || hasShrunk);
+        var room = _lacking == BoundKind.Disk ? Disk : Memory;
+        var (neededBytes, marginBytes) = (NeededFor(groupBytes) + _refusedBytes, room.LimitBytes / MarginPart);
+        var hasRoom = room.Fits(_refusedBytes + marginBytes);
+        var hasShrunk = neededBytes < _triedBytes - marginBytes;
+        var isWorthTrying = room.Fits(neededBytes - room.UsedBytes) && (hasRoom || hasShrunk);
         if (isWorthTrying || IsGuessStale)
         {
             (IsStopped, Shortage, _triedBytes, _mayTakeDeletions) = (false, null, neededBytes, !hasRoom);
             return;
         }
         _triedBytes = Math.Max(_triedBytes, neededBytes);
+        neededBytes = Math.Max(neededBytes, room.LimitBytes + marginBytes);
         var hasOnlyCopy = !context.Settings.Durable && HeldBytes > 0;
-        Shortage = new(UsedBytes, LimitBytes, Math.Max(neededBytes, LimitBytes + MarginBytes), hasOnlyCopy);
+        Shortage = new(room.Kind, room.UsedBytes, room.LimitBytes, neededBytes, hasOnlyCopy);
     }
 
-    private void Stop(long refusedBytes) =>
-        (IsStopped, _stoppedMs, _refusedBytes, _groupBytes) = (true, context.ElapsedMs, refusedBytes, null);
+    private void Stop(BoundKind lacking, long refusedBytes)
+    {
+        (IsStopped, _lacking, _refusedBytes) = (true, lacking, refusedBytes);
+        (_stoppedMs, _groupBytes) = (context.ElapsedMs, null);
+    }
 
     private DataSize OwnSize() =>
         new(context.Identity.Incarnation, keyspace.MemoryBytes + keyspace.ColdBytes, HasStopped: IsStopped);
@@ -148,11 +165,19 @@ internal sealed class LoadMemory(ReplicaContext context, Keyspace keyspace, Deri
         return (long)((double)OwnSize().Bytes * entries / Math.Max(keyspace.Count, 1));
     }
 
-    // As if the rest were as cold as the part that is here.
+    // As if the rest were like the part that is here.
     private long NeededFor(long groupBytes)
     {
-        var hotShare = (double)keyspace.MemoryBytes / OwnSize().Bytes;
-        var dataBytes = (long)((groupBytes + UnmergedBytes) * hotShare);
-        return dataBytes + derived.Bytes + HeldBytes + _refusedBytes;
+        double ownBytes = OwnSize().Bytes;
+        if (_lacking == BoundKind.Disk)
+            return (long)(groupBytes * (capacity.Disk.DataBytes / ownBytes));
+        var hotBytes = (long)((groupBytes + UnmergedBytes) * (keyspace.MemoryBytes / ownBytes));
+        return hotBytes + capacity.Derived.Bytes + HeldBytes;
+    }
+
+    /// <summary>The use of the memory or the disk. A limit of 0 is none.</summary>
+    private readonly record struct Room(BoundKind Kind, long UsedBytes, long LimitBytes)
+    {
+        public bool Fits(long bytes) => LimitBytes == 0 || UsedBytes + bytes <= LimitBytes;
     }
 }

@@ -8,7 +8,7 @@ using KvStore.Core.Tests.Replication.Forgetting;
 namespace KvStore.Core.Tests.Replication.Lifecycle;
 
 /// <summary>A node loads up to 40 MiB, and takes any writes while it serves. A hundred keys take one MiB.</summary>
-public sealed class LoadMemoryTests
+public sealed class LoadLimitTests
 {
     private const int MiB = 1 << 20;
     private const int LimitBytes = 40 * MiB;
