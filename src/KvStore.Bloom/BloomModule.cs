@@ -1,8 +1,8 @@
 using KvStore.Commands.Execution;
+using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Modules;
 using KvStore.Core.Replication.Messages;
-using KvStore.Protocol.Resp;
 
 namespace KvStore.Bloom;
 
@@ -33,5 +33,5 @@ internal sealed class BloomModule() : TypeModule(BloomMembers.Kind, "MBbloom--")
         BloomMembers.IsValid(name, value);
 
     /// <summary>Its bits come from another hash, and the items are not known.</summary>
-    protected override bool TryDumpAsRedis(IKeyspace keyspace, ReadOnlySpan<byte> key, ReplyWriter reply) => false;
+    protected override bool TryDumpAsRedis(IKeyspace keyspace, ReadOnlySpan<byte> key, DumpOutput output) => false;
 }

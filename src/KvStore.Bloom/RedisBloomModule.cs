@@ -3,7 +3,6 @@ using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Modules;
 using KvStore.Commands.Views.Types;
-using KvStore.Protocol.Resp;
 
 namespace KvStore.Bloom;
 
@@ -36,11 +35,11 @@ internal sealed class RedisBloomModule() : TypeModule(MemberKind, Own.TypeName)
         : name is [MemberKind, ..] and { Length: BloomMembers.BlockNameBytes }
             && value.Length is > 0 and <= RedisLayer.BlockBytes;
 
-    protected override bool TryDumpAsRedis(IKeyspace keyspace, ReadOnlySpan<byte> key, ReplyWriter reply)
+    protected override bool TryDumpAsRedis(IKeyspace keyspace, ReadOnlySpan<byte> key, DumpOutput output)
     {
         var collections = keyspace.Collections(Type);
         return collections.TryGet(key, [MemberKind], out var header)
-            && RedisDump.TryWrite(new(header.Value), collections.Members(key), TypeName, reply);
+            && RedisDump.TryWrite(new(header.Value), collections.Members(key), TypeName, output);
     }
 
     protected override DumpedMembers? ReadRedisDump(ulong moduleId, ref ByteCursor input, DumpBudget budget) =>

@@ -3,7 +3,6 @@ using System.Buffers.Binary;
 using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views.Modules;
 using KvStore.Core.Storage;
-using KvStore.Protocol.Resp;
 
 namespace KvStore.Bloom;
 
@@ -46,8 +45,8 @@ internal static class RedisDump
         return members;
     }
 
-    /// <summary>Replies with a payload. False, without a reply, if the filter is huge and nearly empty.</summary>
-    public static bool TryWrite(RedisHeader header, MemberList members, string typeName, ReplyWriter reply)
+    /// <summary>Writes a payload. False, without writing, if the filter is huge and nearly empty.</summary>
+    public static bool TryWrite(RedisHeader header, MemberList members, string typeName, DumpOutput output)
     {
         var (stored, unstored) = (new long[header.Layers], 0L);
         for (var i = 0; i < header.Layers; i++)
@@ -58,8 +57,8 @@ internal static class RedisDump
         }
         if (unstored > MaxUnstoredBytes)
             return false;
-        reply.ThrowIfTooLong(stored.Sum());
-        var output = DumpPayload.Begin(ModuleDump.ModuleType, (int)stored.Sum());
+        output.ThrowIfTooLong(stored.Sum());
+        output.Begin(ModuleDump.ModuleType, stored.Sum());
         WriteLength(output, (long)ModuleDump.IdOf(typeName, Version));
         WriteNumbers(output, header.Count, header.Layers, header.Options, header.Expansion);
         for (var i = 0; i < header.Layers; i++)
@@ -76,7 +75,6 @@ internal static class RedisDump
             WriteNumbers(output, layer.Count);
         }
         output.Write([EndTag]);
-        reply.Bulk(DumpPayload.Seal(output));
         return true;
     }
 
@@ -116,31 +114,36 @@ internal static class RedisDump
         return BitConverter.Int64BitsToDouble(input.LittleEndian(sizeof(double)));
     }
 
-    private static void WriteBits(ArrayBufferWriter<byte> output, LayerBlocks blocks, long length, bool compresses)
+    private static void WriteBits(DumpOutput output, LayerBlocks blocks, long length, bool compresses)
     {
-        var (text, at) = (compresses ? new() : output, 0L);
-        if (!compresses)
-            WriteLength(output, length);
+        if (compresses)
+        {
+            var measured = DumpOutput.Discarding();
+            WriteText(measured, blocks, length, compresses);
+            output.Write([BlockReader.Compressed]);
+            WriteLength(output, measured.Length);
+        }
+        WriteLength(output, length);
+        WriteText(output, blocks, length, compresses);
+    }
+
+    private static void WriteText(DumpOutput output, LayerBlocks blocks, long length, bool compresses)
+    {
+        var at = 0L;
         while (blocks.MoveNext())
         {
-            WriteZeros(text, blocks.Offset - at, compresses);
+            WriteZeros(output, blocks.Offset - at, compresses);
             if (compresses)
-                WriteLiterals(text, blocks.Bytes);
+                WriteLiterals(output, blocks.Bytes);
             else
-                text.Write(blocks.Bytes);
+                output.Write(blocks.Bytes);
             at = blocks.Offset + blocks.Bytes.Length;
         }
-        WriteZeros(text, length - at, compresses);
-        if (!compresses)
-            return;
-        output.Write([BlockReader.Compressed]);
-        WriteLength(output, text.WrittenCount);
-        WriteLength(output, length);
-        output.Write(text.WrittenSpan);
+        WriteZeros(output, length - at, compresses);
     }
 
     // See Lzf. One zero is a literal, and copies repeat it.
-    private static void WriteZeros(ArrayBufferWriter<byte> output, long count, bool compresses)
+    private static void WriteZeros(DumpOutput output, long count, bool compresses)
     {
         const int minCopy = 9;
         if (!compresses)
@@ -157,7 +160,7 @@ internal static class RedisDump
         }
     }
 
-    private static void WriteLiterals(ArrayBufferWriter<byte> output, ReadOnlySpan<byte> bytes)
+    private static void WriteLiterals(DumpOutput output, ReadOnlySpan<byte> bytes)
     {
         const int maxLiteral = 32;
         for (var at = 0; at < bytes.Length; at += maxLiteral)
@@ -168,7 +171,7 @@ internal static class RedisDump
         }
     }
 
-    private static void WriteNumbers(ArrayBufferWriter<byte> output, params ReadOnlySpan<long> numbers)
+    private static void WriteNumbers(DumpOutput output, params ReadOnlySpan<long> numbers)
     {
         foreach (var number in numbers)
         {
@@ -177,14 +180,14 @@ internal static class RedisDump
         }
     }
 
-    private static void WriteDouble(ArrayBufferWriter<byte> output, double number)
+    private static void WriteDouble(DumpOutput output, double number)
     {
         output.Write([DoubleTag]);
         BinaryPrimitives.WriteDoubleLittleEndian(output.GetSpan(sizeof(double)), number);
         output.Advance(sizeof(double));
     }
 
-    private static void WriteLength(ArrayBufferWriter<byte> output, long length)
+    private static void WriteLength(DumpOutput output, long length)
     {
         if (length is >= 0 and <= int.MaxValue)
         {

@@ -4,7 +4,6 @@ using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Modules;
 using KvStore.Commands.Views.Types;
-using KvStore.Protocol.Resp;
 using KvStore.TimeSeries.Dumps;
 using KvStore.TimeSeries.Rules;
 using KvStore.TimeSeries.Storage;
@@ -59,9 +58,9 @@ internal sealed class SeriesModule() : TypeModule(SeriesMembers.Kind, RedisName)
             _ => 1_08_00,
         });
 
-    protected override bool TryDumpAsRedis(IKeyspace keyspace, ReadOnlySpan<byte> key, ReplyWriter reply)
+    protected override bool TryDumpAsRedis(IKeyspace keyspace, ReadOnlySpan<byte> key, DumpOutput output)
     {
-        new RedisDumpWriter(new(keyspace, key.ToArray()), reply).Write();
+        new RedisDumpWriter(new(keyspace, key.ToArray()), output).Write();
         return true;
     }
 

@@ -44,8 +44,8 @@ internal sealed class HashType : CollectionType
         return "listpack"u8;
     }
 
-    public override void Dump(ICollections collections, ReadOnlySpan<byte> key, ReplyWriter reply) =>
-        HashDump.Write(collections, key, reply);
+    public override void Dump(IKeyspace keyspace, ReadOnlySpan<byte> key, ReplyWriter reply) =>
+        HashDump.Write(keyspace.Collections(Type), key, reply);
 
     public override DumpedMembers? ReadDump(DumpFormat format, ref ByteCursor input, DumpBudget budget) =>
         HashDump.Read(format, ref input, budget);

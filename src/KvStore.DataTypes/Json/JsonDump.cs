@@ -29,14 +29,20 @@ internal static class JsonDump
 
     public static ReadOnlySpan<byte> PayloadOf(ReadOnlySpan<byte> text)
     {
-        var output = DumpPayload.Begin(ModuleType, text.Length);
+        var output = new DumpOutput();
+        Write(text, output);
+        return output.Seal();
+    }
+
+    public static void Write(ReadOnlySpan<byte> text, DumpOutput output)
+    {
+        output.Begin(ModuleType, text.Length);
         output.Write([LongLength]);
         BinaryPrimitives.WriteUInt64BigEndian(output.GetSpan(sizeof(ulong)), TextId);
         output.Advance(sizeof(ulong));
         output.Write([StringTag]);
         RdbText.Write(output, text);
         output.Write([EndTag]);
-        return DumpPayload.Seal(output);
     }
 
     /// <summary>Reads the rest of a value after its ID, and returns text that is not validated yet.</summary>

@@ -6,12 +6,11 @@ using KvStore.Commands.Views.Types;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Core.Storage.Documents;
-using KvStore.Protocol.Resp;
 
 namespace KvStore.DataTypes.Json;
 
 /// <summary>A document is a collection with one member, whose value is its <see cref="CompactJson"/>.</summary>
-internal sealed class JsonType : CollectionType
+internal sealed class JsonType : EncodedType
 {
     public const string TypeName = "ReJSON-RL";
 
@@ -42,10 +41,10 @@ internal sealed class JsonType : CollectionType
 
     public override ReadOnlySpan<byte> EncodingOf(MemberList members, EncodingLimits limits) => "raw"u8;
 
-    public override void Dump(ICollections collections, ReadOnlySpan<byte> key, ReplyWriter reply)
+    public override void Dump(IKeyspace keyspace, ReadOnlySpan<byte> key, DumpOutput output)
     {
-        collections.TryGet(key, Member, out var entry);
-        reply.Bulk(JsonDump.PayloadOf(entry.Value));
+        keyspace.Collections(Type).TryGet(key, Member, out var entry);
+        JsonDump.Write(entry.Value, output);
     }
 
     public override DumpedMembers? ReadDump(DumpFormat format, ref ByteCursor input, DumpBudget budget)

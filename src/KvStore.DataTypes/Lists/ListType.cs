@@ -56,8 +56,8 @@ internal sealed class ListType : CollectionType
         return "listpack"u8;
     }
 
-    public override void Dump(ICollections collections, ReadOnlySpan<byte> key, ReplyWriter reply) =>
-        ListDump.Write(collections.Members(key), reply);
+    public override void Dump(IKeyspace keyspace, ReadOnlySpan<byte> key, ReplyWriter reply) =>
+        ListDump.Write(keyspace.Collections(Type).Members(key), reply);
 
     public override DumpedMembers? ReadDump(DumpFormat format, ref ByteCursor input, DumpBudget budget) =>
         ListDump.Read(format, ref input, budget);

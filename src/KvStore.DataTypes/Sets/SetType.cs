@@ -48,9 +48,9 @@ internal sealed class SetType : CollectionType
         return "listpack"u8;
     }
 
-    public override void Dump(ICollections collections, ReadOnlySpan<byte> key, ReplyWriter reply)
+    public override void Dump(IKeyspace keyspace, ReadOnlySpan<byte> key, ReplyWriter reply)
     {
-        var members = collections.Members(key);
+        var members = keyspace.Collections(Type).Members(key);
         var minBytes = 0L;
         foreach (var member in members)
             minBytes += RdbText.MinSize(member.Name);

@@ -51,8 +51,8 @@ internal sealed class SortedSetType : CollectionType
         return "listpack"u8;
     }
 
-    public override void Dump(ICollections collections, ReadOnlySpan<byte> key, ReplyWriter reply) =>
-        SortedSetDump.Write(collections.Members(key), reply);
+    public override void Dump(IKeyspace keyspace, ReadOnlySpan<byte> key, ReplyWriter reply) =>
+        SortedSetDump.Write(keyspace.Collections(Type).Members(key), reply);
 
     public override DumpedMembers? ReadDump(DumpFormat format, ref ByteCursor input, DumpBudget budget) =>
         SortedSetDump.Read(format, ref input, budget);

@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Buffers.Binary;
 using KvStore.Commands.Values.Rdb;
 using KvStore.DataTypes.Streams.Storage;
-using KvStore.Protocol.Resp;
 
 namespace KvStore.DataTypes.Streams;
 
@@ -13,12 +12,12 @@ internal static class StreamDumpWriter
     private const int NodeEntries = 100;
     private const int NodeBytes = 4096;
 
-    public static void Write(StoredStream stream, ReplyWriter reply)
+    public static void Write(StoredStream stream, DumpOutput output)
     {
         var entries = stream.Entries;
         var nodes = CountNodes(entries, out var bytes);
-        reply.ThrowIfTooLong(bytes);
-        var output = DumpPayload.Begin(StreamDumpReader.WithCounters);
+        output.ThrowIfTooLong(bytes);
+        output.Begin(StreamDumpReader.WithCounters);
         RdbText.WriteLength(output, nodes.Count);
         var listpack = new ListpackWriter();
         for (int node = 0, first = 0; node < nodes.Count; first += nodes[node++])
@@ -33,7 +32,6 @@ internal static class StreamDumpWriter
         RdbText.WriteLength(output, groups);
         for (var i = 0; i < groups; i++)
             WriteGroup(output, ConsumerGroup.At(stream, i));
-        reply.Bulk(DumpPayload.Seal(output));
     }
 
     // The number of entries in each node. Those that share an id stay in one, because each node needs an id of its own.
@@ -50,7 +48,7 @@ internal static class StreamDumpWriter
         return nodes;
     }
 
-    private static void WriteNode(ArrayBufferWriter<byte> output, ListpackWriter listpack, EntryList entries)
+    private static void WriteNode(DumpOutput output, ListpackWriter listpack, EntryList entries)
     {
         var first = entries.FirstId;
         RdbText.WriteLength(output, StreamId.Size);
@@ -75,62 +73,63 @@ internal static class StreamDumpWriter
     }
 
     // Redis allows an id one owner, so of several the first keeps it.
-    private static void WriteGroup(ArrayBufferWriter<byte> output, ConsumerGroup group)
+    private static void WriteGroup(DumpOutput output, ConsumerGroup group)
     {
         RdbText.Write(output, group.Name);
         WriteId(output, group.Position.LastDelivered);
         WriteNumber(output, unchecked((ulong)group.Position.EntriesRead));
         var consumers = group.Owners();
-        var deliveries = new Dictionary<StreamId, Delivery>();
-        var owned = new List<List<StreamId>>();
-        foreach (var (name, _) in consumers)
+        var pending = group.PendingByConsumer();
+        var ranges = new (int First, int End)[consumers.Count];
+        for (var i = 0; i < ranges.Length; i++)
+            ranges[i] = pending.RangeOf(group.PendingOf(consumers[i].Name));
+        var (repeated, count) = (new HashSet<int>(), 0);
+        for (var merge = new PendingMerge(pending, ranges); merge.MoveNext(); count++)
         {
-            var pending = group.PendingOf(name);
-            owned.Add([]);
-            for (var i = 0; i < pending.Count; i++)
-            {
-                var entry = pending[i];
-                if (deliveries.TryAdd(entry.Id, entry.Delivery))
-                    owned[^1].Add(entry.Id);
-            }
+            if (merge.IsRepeated)
+                repeated.Add(merge.Index);
         }
-        RdbText.WriteLength(output, deliveries.Count);
-        foreach (var (id, delivery) in deliveries.OrderBy(static pair => pair.Key.Value))
+        RdbText.WriteLength(output, count - repeated.Count);
+        for (var merge = new PendingMerge(pending, ranges); merge.MoveNext();)
         {
-            WriteRawId(output, id);
-            WriteTime(output, delivery.AtMs);
-            WriteNumber(output, unchecked((ulong)delivery.Count));
+            if (merge.IsRepeated)
+                continue;
+            var entry = pending[merge.Index];
+            WriteRawId(output, entry.Id);
+            WriteTime(output, entry.Delivery.AtMs);
+            WriteNumber(output, unchecked((ulong)entry.Delivery.Count));
         }
         RdbText.WriteLength(output, consumers.Count);
-        foreach (var ((name, times), ids) in consumers.Zip(owned))
+        foreach (var ((name, times), (first, end)) in consumers.Zip(ranges))
         {
             RdbText.Write(output, name);
             WriteTime(output, times.SeenAtMs);
-            RdbText.WriteLength(output, ids.Count);
-            foreach (var id in ids)
-                WriteRawId(output, id);
+            var owned = Enumerable.Range(first, end - first).Where(index => !repeated.Contains(index));
+            RdbText.WriteLength(output, owned.Count());
+            foreach (var index in owned)
+                WriteRawId(output, pending[index].Id);
         }
     }
 
-    private static void WriteId(ArrayBufferWriter<byte> output, StreamId id)
+    private static void WriteId(DumpOutput output, StreamId id)
     {
         WriteNumber(output, id.Ms);
         WriteNumber(output, id.Sequence);
     }
 
-    private static void WriteRawId(ArrayBufferWriter<byte> output, StreamId id)
+    private static void WriteRawId(DumpOutput output, StreamId id)
     {
         id.Write(output.GetSpan(StreamId.Size));
         output.Advance(StreamId.Size);
     }
 
-    private static void WriteTime(ArrayBufferWriter<byte> output, long unixMs)
+    private static void WriteTime(DumpOutput output, long unixMs)
     {
         BinaryPrimitives.WriteInt64LittleEndian(output.GetSpan(sizeof(long)), unixMs);
         output.Advance(sizeof(long));
     }
 
-    private static void WriteNumber(ArrayBufferWriter<byte> output, ulong number)
+    private static void WriteNumber(DumpOutput output, ulong number)
     {
         if (number <= int.MaxValue)
         {

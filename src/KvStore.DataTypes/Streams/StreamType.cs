@@ -4,12 +4,11 @@ using KvStore.Commands.Views.Settings;
 using KvStore.Commands.Views.Types;
 using KvStore.Core.Storage;
 using KvStore.DataTypes.Streams.Storage;
-using KvStore.Protocol.Resp;
 
 namespace KvStore.DataTypes.Streams;
 
 /// <summary>A stream is a collection of entries and of its groups' state; see <see cref="StreamNames"/>.</summary>
-internal sealed class StreamType : CollectionType
+internal sealed class StreamType : EncodedType
 {
     // These commands name their events themselves, and their other writes have none.
     private static readonly string[] SilentCommands =
@@ -47,8 +46,8 @@ internal sealed class StreamType : CollectionType
 
     public override ReadOnlySpan<byte> EncodingOf(MemberList members, EncodingLimits limits) => "stream"u8;
 
-    public override void Dump(ICollections collections, ReadOnlySpan<byte> key, ReplyWriter reply) =>
-        StreamDumpWriter.Write(new StoredStream(collections, key), reply);
+    public override void Dump(IKeyspace keyspace, ReadOnlySpan<byte> key, DumpOutput output) =>
+        StreamDumpWriter.Write(new StoredStream(keyspace.Collections(Type), key), output);
 
     public override DumpedMembers? ReadDump(DumpFormat format, ref ByteCursor input, DumpBudget budget) =>
         RestoredStream.Read(format, ref input, budget);

@@ -4,7 +4,6 @@ using KvStore.Commands.Views;
 using KvStore.Commands.Views.Modules;
 using KvStore.Commands.Views.Types;
 using KvStore.Core.Replication.Messages;
-using KvStore.Protocol.Resp;
 using static KvStore.Commands.Execution.CommandFlags;
 
 namespace KvStore.Sketches.Blocks;
@@ -57,7 +56,7 @@ internal abstract class SketchModule<THeader>(byte kind, string typeName, string
         return dump.Finish(ref input, header);
     }
 
-    protected sealed override bool TryDumpAsRedis(IKeyspace keyspace, ReadOnlySpan<byte> key, ReplyWriter reply)
+    protected sealed override bool TryDumpAsRedis(IKeyspace keyspace, ReadOnlySpan<byte> key, DumpOutput output)
     {
         var members = new SketchMembers(keyspace, key, Kind);
         if (members.Header<THeader>() is not { } header || CellBytesOf(header) > DumpedCells.MaxBytes)
@@ -65,12 +64,12 @@ internal abstract class SketchModule<THeader>(byte kind, string typeName, string
         var cells = new DumpedCells(keyspace.Collections(Type).Members(key), Kind, CellBytesOf(header));
         // The zeros of a sparse sketch take room here, and none in the keyspace.
         var sizeBytes = cells.SizeBytes;
-        reply.ThrowIfTooLong(sizeBytes);
+        output.ThrowIfTooLong(sizeBytes);
         keyspace.Account.Charge(DumpCopies * sizeBytes);
-        var fields = ModuleFields.Begin(TypeName, version: 0);
+        var fields = ModuleFields.Begin(output, TypeName, version: 0);
         if (!TryWrite(fields, members, header, cells))
             return false;
-        reply.Bulk(fields.Seal());
+        fields.End();
         return true;
     }
 

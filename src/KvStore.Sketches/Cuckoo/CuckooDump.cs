@@ -4,7 +4,6 @@ using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views.Modules;
 using KvStore.Commands.Views.Types;
 using KvStore.Core.Storage;
-using KvStore.Protocol.Resp;
 using KvStore.Sketches.Blocks;
 
 namespace KvStore.Sketches.Cuckoo;
@@ -29,16 +28,16 @@ internal static class CuckooDump
 
     public static ulong ModuleId { get; } = ModuleDump.IdOf(CuckooModule.RedisName, 4);
 
-    /// <summary>Replies with a payload. Missing blocks are compressed, so that a sparse filter stays small.</summary>
-    public static void Write(MemberList members, CuckooHeader header, ReplyWriter reply)
+    /// <summary>Writes a payload. Missing blocks are compressed, so that a sparse filter stays small.</summary>
+    public static void Write(MemberList members, CuckooHeader header, DumpOutput output)
     {
         var (sizes, total) = (new int[header.Layers], 0L);
         for (var layer = 0; layer < header.Layers; layer++)
         {
             sizes[layer] = (int)Math.Min(WriteLayer(members, header, layer, new(null, true)), header.LayerBytes(layer));
-            reply.ThrowIfTooLong(total += sizes[layer] + LayerOverheadBytes);
+            output.ThrowIfTooLong(total += sizes[layer] + LayerOverheadBytes);
         }
-        var output = DumpPayload.Begin(ModuleDump.ModuleType, (int)total + LayerOverheadBytes);
+        output.Begin(ModuleDump.ModuleType, total + LayerOverheadBytes);
         WriteLength(output, ModuleId);
         foreach (var number in header.Numbers())
             WriteNumber(output, number);
@@ -56,7 +55,6 @@ internal static class CuckooDump
             WriteLayer(members, header, layer, new(output, compresses));
         }
         output.Write([EndTag]);
-        reply.Bulk(DumpPayload.Seal(output));
     }
 
     /// <summary>Reads a value after its ID.</summary>

@@ -3,7 +3,6 @@ using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Modules;
 using KvStore.Commands.Views.Types;
-using KvStore.Protocol.Resp;
 
 namespace KvStore.Sketches.Cuckoo;
 
@@ -38,7 +37,7 @@ internal sealed class CuckooModule() : TypeModule(CuckooMembers.Kind, RedisName)
     public override bool IsValid(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value) =>
         CuckooMembers.IsValid(name, value);
 
-    protected override bool TryDumpAsRedis(IKeyspace keyspace, ReadOnlySpan<byte> key, ReplyWriter reply)
+    protected override bool TryDumpAsRedis(IKeyspace keyspace, ReadOnlySpan<byte> key, DumpOutput output)
     {
         var collections = keyspace.Collections(Type);
         var header = collections.TryGet(key, CuckooMembers.Header, out var entry)
@@ -46,9 +45,9 @@ internal sealed class CuckooModule() : TypeModule(CuckooMembers.Kind, RedisName)
             : default;
         // Blocks without a header are dumped as an empty filter, since no command finds their items.
         if (header.Exists)
-            CuckooDump.Write(collections.Members(key), header, reply);
+            CuckooDump.Write(collections.Members(key), header, output);
         else
-            CuckooDump.Write(members: default, new CuckooOptions().Header, reply);
+            CuckooDump.Write(members: default, new CuckooOptions().Header, output);
         return true;
     }
 

@@ -1,14 +1,13 @@
-using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text;
+using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views.Modules;
-using KvStore.Protocol.Resp;
 using KvStore.TimeSeries.Storage;
 
 namespace KvStore.TimeSeries.Dumps;
 
 /// <summary>Writes a series as <see cref="RedisDump"/> reads it, in the oldest version that can describe it.</summary>
-internal sealed class RedisDumpWriter(Series series, ReplyWriter reply)
+internal sealed class RedisDumpWriter(Series series, DumpOutput output)
 {
     /// <summary>RedisTimeSeries 1.8.</summary>
     public const int PlainVersion = 7;
@@ -25,11 +24,11 @@ internal sealed class RedisDumpWriter(Series series, ReplyWriter reply)
     private const int PlainOption = 1;
     private const int CompressedOption = 2;
 
-    /// <summary>The chunks as they grow, the payload, and the reply.</summary>
+    /// <summary>The payload as it grows, and the reply.</summary>
     private const int Copies = 4;
 
     private readonly SeriesHeader _header = series.Header;
-    private readonly ModuleFields _chunks = new(new());
+    private ModuleFields _chunks = new(DumpOutput.Discarding());
     private int _chunkCount;
     private long _samples;
     private bool _hasNaN;
@@ -38,14 +37,11 @@ internal sealed class RedisDumpWriter(Series series, ReplyWriter reply)
 
     public void Write()
     {
-        // The header depends on the samples.
-        if (_header.Uncompressed != 0)
-            WritePlainChunks();
-        else
-            WriteCompressedChunks();
+        // The header depends on the samples, so a first pass only measures them.
+        WriteChunks();
         var rules = Rules();
         var version = VersionFor(rules);
-        var fields = ModuleFields.Begin(SeriesModule.RedisName, version);
+        var fields = ModuleFields.Begin(output, SeriesModule.RedisName, version, _chunks.Output.Length);
         WriteHeader(fields, version);
         fields.Numbers(rules.Count);
         foreach (var (destination, rule, bucket) in rules)
@@ -57,8 +53,18 @@ internal sealed class RedisDumpWriter(Series series, ReplyWriter reply)
             DumpedBucket.Write(fields, rule, bucket);
         }
         fields.Numbers(_chunkCount);
-        fields.Output.Write(_chunks.Output.WrittenSpan);
-        reply.Bulk(fields.Seal());
+        _chunks = fields;
+        WriteChunks();
+        fields.End();
+    }
+
+    private void WriteChunks()
+    {
+        (_chunkCount, _samples) = (0, 0);
+        if (_header.Uncompressed != 0)
+            WritePlainChunks();
+        else
+            WriteCompressedChunks();
     }
 
     private int VersionFor(List<(byte[] Destination, Rule Rule, OpenBucket Bucket)> rules)
@@ -150,7 +156,7 @@ internal sealed class RedisDumpWriter(Series series, ReplyWriter reply)
     private void CountChunk()
     {
         _chunkCount++;
-        reply.ThrowIfTooLong(_chunks.Output.WrittenCount);
-        series.Keyspace.Account.Charge((long)Copies * _chunks.Output.WrittenCount);
+        output.ThrowIfTooLong(_chunks.Output.Length);
+        series.Keyspace.Account.Charge(Copies * _chunks.Output.Length);
     }
 }

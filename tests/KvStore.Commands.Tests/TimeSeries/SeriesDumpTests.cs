@@ -58,7 +58,7 @@ public sealed class SeriesDumpTests : SeriesSpec
     [Fact]
     public void A_series_without_a_duplicate_policy_gets_the_default()
     {
-        var fields = ModuleFields.Begin(SeriesModule.RedisName, version: 7);
+        var fields = ModuleFields.Begin(new(), SeriesModule.RedisName, version: 7);
         fields.Text("k"u8);
         fields.Numbers(0, 4_096, 2, 0);
         fields.Doubles(0);
@@ -66,7 +66,8 @@ public sealed class SeriesDumpTests : SeriesSpec
         fields.Numbers(0, 0, 0, 0, 0, 0);
         Ask("CONFIG SET ts-duplicate-policy sum");
 
-        Restore("k", fields.Seal().ToArray()).ShouldBe("+OK");
+        fields.End();
+        Restore("k", fields.Output.Seal().ToArray()).ShouldBe("+OK");
 
         Ask("TS.ADD k 1 2; TS.ADD k 1 3; TS.GET k").ShouldEndWith(":1 +5");
     }

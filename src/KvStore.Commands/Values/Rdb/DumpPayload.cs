@@ -58,6 +58,15 @@ internal static class DumpPayload
         return output.WrittenSpan;
     }
 
+    /// <summary>Ends a payload that was written in parts, given the checksum of those.</summary>
+    public static void WriteFooter(IBufferWriter<byte> output, ulong checksum)
+    {
+        var footer = output.GetSpan(FooterBytes);
+        BinaryPrimitives.WriteUInt16LittleEndian(footer, FormatVersion);
+        BinaryPrimitives.WriteUInt64LittleEndian(footer[VersionBytes..], Crc64.Of(footer[..VersionBytes], checksum));
+        output.Advance(FooterBytes);
+    }
+
     /// <summary>Writes the version and the checksum into the last bytes of a payload.</summary>
     public static void FillFooter(Span<byte> payload, ushort version = FormatVersion)
     {

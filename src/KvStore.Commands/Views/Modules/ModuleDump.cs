@@ -40,26 +40,34 @@ internal static class ModuleDump
     public static bool IsOwn(ReadOnlySpan<byte> payload) => payload is [ModuleType, LongLength, .. var rest]
         && BinaryPrimitives.TryReadUInt64BigEndian(rest, out var id) && id == ModuleId;
 
-    public static ReadOnlySpan<byte> PayloadOf(MemberList.Enumerator members)
+    public static void Write(MemberList.Enumerator members, DumpOutput output)
     {
-        var fields = new ModuleFields(Begin(ModuleId));
+        var fields = ModuleFields.Begin(output, ModuleId);
         foreach (var member in members)
         {
             fields.Text(member.Name);
             fields.Text(member.Value);
         }
-        return fields.Seal();
+        fields.End();
+    }
+
+    public static ReadOnlySpan<byte> PayloadOf(MemberList.Enumerator members)
+    {
+        var output = new DumpOutput();
+        Write(members, output);
+        return output.Seal();
     }
 
     public static ReadOnlySpan<byte> PayloadOf(IEnumerable<(byte[] Name, byte[] Value)> members)
     {
-        var fields = new ModuleFields(Begin(ModuleId));
+        var fields = ModuleFields.Begin(new(), ModuleId);
         foreach (var (name, value) in members)
         {
             fields.Text(name);
             fields.Text(value);
         }
-        return fields.Seal();
+        fields.End();
+        return fields.Output.Seal();
     }
 
     /// <summary>Reads the rest of a value after its ID. A partition may have left it without a header.</summary>
@@ -135,7 +143,7 @@ internal static class ModuleDump
     }
 
     /// <summary>Writes an RDB length of up to 64 bits.</summary>
-    public static void WriteNumber(ArrayBufferWriter<byte> output, ulong number)
+    public static void WriteNumber(IBufferWriter<byte> output, ulong number)
     {
         if (number <= int.MaxValue)
         {

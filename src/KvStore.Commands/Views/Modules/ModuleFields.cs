@@ -8,18 +8,24 @@ namespace KvStore.Commands.Views.Modules;
 /// Writes the fields of a value as Redis's modules save them. Numbers are RDB lengths.
 /// <code>field = 2 number | 4 double:8 | 5 string</code>
 /// </summary>
-internal sealed class ModuleFields(ArrayBufferWriter<byte> output)
+internal sealed class ModuleFields(DumpOutput output)
 {
     private const byte EndTag = 0;
     private const byte NumberTag = 2;
     private const byte DoubleTag = 4;
     private const byte StringTag = 5;
 
-    public ArrayBufferWriter<byte> Output => output;
+    public DumpOutput Output => output;
 
     /// <summary>Begins the payload of a type in one version of its encoding.</summary>
-    public static ModuleFields Begin(string typeName, int version) =>
-        new(ModuleDump.Begin(ModuleDump.IdOf(typeName, version)));
+    public static ModuleFields Begin(DumpOutput output, string typeName, int version, long expectedBytes = 0) =>
+        Begin(output, ModuleDump.IdOf(typeName, version), expectedBytes);
+
+    public static ModuleFields Begin(DumpOutput output, ulong moduleId, long expectedBytes = 0)
+    {
+        ModuleDump.WriteNumber(output.Begin(ModuleDump.ModuleType, expectedBytes), moduleId);
+        return new(output);
+    }
 
     /// <summary>Writes whole numbers. A negative one is saved in two's complement.</summary>
     public void Numbers(params ReadOnlySpan<long> numbers)
@@ -50,10 +56,6 @@ internal sealed class ModuleFields(ArrayBufferWriter<byte> output)
     /// <summary>Begins a string that the caller writes to <see cref="Output"/>.</summary>
     public void BeginText() => output.Write([StringTag]);
 
-    /// <summary>Ends the payload.</summary>
-    public ReadOnlySpan<byte> Seal()
-    {
-        output.Write([EndTag]);
-        return DumpPayload.Seal(output);
-    }
+    /// <summary>Ends the value.</summary>
+    public void End() => output.Write([EndTag]);
 }

@@ -4,7 +4,6 @@ using KvStore.Commands.Views.Settings;
 using KvStore.Commands.Views.Types;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
-using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Views.Modules;
 
@@ -14,7 +13,7 @@ namespace KvStore.Commands.Views.Modules;
 /// </summary>
 /// <param name="kind">The first byte of the name of each member. It is stored, so it never changes.</param>
 /// <param name="typeName">What TYPE replies.</param>
-internal abstract class ModuleValueType(byte kind, string typeName) : CollectionType
+internal abstract class ModuleValueType(byte kind, string typeName) : EncodedType
 {
     private readonly byte[] _name = Encoding.ASCII.GetBytes(typeName);
 
@@ -62,18 +61,14 @@ internal abstract class ModuleValueType(byte kind, string typeName) : Collection
     /// <summary>The oldest version in MODULE LIST that reads a payload with this ID; null if any does.</summary>
     public virtual (string Module, int Version)? OldestReaderOf(ulong moduleId) => null;
 
-    public sealed override void Dump(IKeyspace keyspace, ReadOnlySpan<byte> key, ReplyWriter reply)
+    public sealed override void Dump(IKeyspace keyspace, ReadOnlySpan<byte> key, DumpOutput output)
     {
-        if (!TryDumpAsRedis(keyspace, key, reply))
-            Dump(keyspace.Collections(Type), key, reply);
-    }
-
-    public sealed override void Dump(ICollections collections, ReadOnlySpan<byte> key, ReplyWriter reply)
-    {
-        var (members, bytes) = (collections.Members(key), 0L);
-        foreach (var member in ModuleMembers.Of(members, Kind))
-            reply.ThrowIfTooLong(bytes += member.Name.Length + member.Value.Length);
-        reply.Bulk(ModuleDump.PayloadOf(ModuleMembers.Of(members, Kind)));
+        if (TryDumpAsRedis(keyspace, key, output))
+            return;
+        var (members, bytes) = (ModuleMembers.Of(keyspace.Collections(Type).Members(key), Kind), 0L);
+        foreach (var member in members)
+            output.ThrowIfTooLong(bytes += member.Name.Length + member.Value.Length);
+        ModuleDump.Write(members, output);
     }
 
     public sealed override DumpedMembers? ReadDump(DumpFormat format, ref ByteCursor input, DumpBudget budget)
@@ -86,8 +81,8 @@ internal abstract class ModuleValueType(byte kind, string typeName) : Collection
         return members;
     }
 
-    /// <summary>Replies with the payload that Redis's module reads. False if the value has no such form.</summary>
-    protected abstract bool TryDumpAsRedis(IKeyspace keyspace, ReadOnlySpan<byte> key, ReplyWriter reply);
+    /// <summary>Writes the payload that Redis's module reads. False if the value has no such form.</summary>
+    protected abstract bool TryDumpAsRedis(IKeyspace keyspace, ReadOnlySpan<byte> key, DumpOutput output);
 
     /// <summary>Reads a value of one of Redis's modules, up to its end mark. Returns null if it is another's.</summary>
     /// <param name="moduleId">The module's name and version, as <see cref="ModuleDump.IdOf"/> gives them.</param>

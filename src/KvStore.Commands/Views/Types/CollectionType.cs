@@ -38,11 +38,7 @@ internal abstract class CollectionType
     public abstract ReadOnlySpan<byte> EncodingOf(MemberList members, EncodingLimits limits);
 
     /// <summary>Replies to DUMP with the <see cref="DumpPayload"/> of an existing key.</summary>
-    public abstract void Dump(ICollections collections, ReadOnlySpan<byte> key, ReplyWriter reply);
-
-    /// <summary>As above. A module's type then prefers the layout that Redis has.</summary>
-    public virtual void Dump(IKeyspace keyspace, ReadOnlySpan<byte> key, ReplyWriter reply) =>
-        Dump(keyspace.Collections(Type), key, reply);
+    public abstract void Dump(IKeyspace keyspace, ReadOnlySpan<byte> key, ReplyWriter reply);
 
     /// <summary>Reads a value for RESTORE. Returns null, and reads nothing, if it is of another type.</summary>
     /// <param name="format">How the value is encoded.</param>

@@ -95,9 +95,8 @@ internal readonly ref struct ConsumerGroup
         var (first, count) = StoredStream.RanksOf(members, StreamNames.Part(_key, GroupPart.Consumer));
         foreach (var member in members.Forward(first, count))
             consumers.Add((member.Name[prefixLength..].ToArray(), ConsumerTimes.Read(member.Value)));
-        (first, count) = StoredStream.RanksOf(members, StreamNames.Part(_key, GroupPart.PendingByConsumer));
-        var pending = new PendingList(members, first, first + count, prefixLength);
-        for (var i = 0; i < count; i += Math.Max(1, PendingOf(pending[i].Consumer).Count))
+        var pending = PendingByConsumer();
+        for (var i = 0; i < pending.Count; i += Math.Max(1, PendingOf(pending[i].Consumer).Count))
         {
             if (!HasConsumer(pending[i].Consumer))
                 consumers.Add((pending[i].Consumer.ToArray(), new(pending[i].Delivery.AtMs)));
@@ -153,6 +152,14 @@ internal readonly ref struct ConsumerGroup
         var members = _stream.Members;
         var first = members.LowerBound(StreamNames.Pending(_key, start));
         return Between(members, first, StreamNames.Pending(_key, end));
+    }
+
+    /// <summary>The pending entries of all consumers, one consumer after the other.</summary>
+    public PendingList PendingByConsumer()
+    {
+        var members = _stream.Members;
+        var (first, count) = StoredStream.RanksOf(members, StreamNames.Part(_key, GroupPart.PendingByConsumer));
+        return new(members, first, first + count, StreamNames.PartLength(_key));
     }
 
     public PendingList PendingOf(scoped ReadOnlySpan<byte> consumer) =>

@@ -50,6 +50,8 @@ internal readonly ref struct PendingList(MemberList members, int first, int end,
 
     public int Count => Math.Max(0, end - first);
 
+    private int First => first;
+
     public PendingEntry this[int index]
     {
         get
@@ -63,6 +65,9 @@ internal readonly ref struct PendingList(MemberList members, int first, int end,
             return new(StreamId.Read(rest[consumer.Length..]), consumer.From(sizeof(int)), delivery);
         }
     }
+
+    /// <summary>The indexes that a part of this list has in it.</summary>
+    public (int First, int End) RangeOf(PendingList part) => (part.First - first, part.First - first + part.Count);
 
     /// <summary>The first entries; all if <paramref name="count"/> is not positive.</summary>
     public PendingList Take(long count) =>
