@@ -93,6 +93,18 @@ public sealed class ExactBackupTests : IDisposable
     }
 
     [Fact]
+    public void A_small_node_gives_a_copy_up_before_its_queue_exceeds_the_free_memory()
+    {
+        using var store = new TestStore(settings: new() { PublishesAlone = false, MachineMemoryBytes = 48 << 20 });
+        var (copy, value) = (new TestCopy(store.Replica), new byte[1 << 20]);
+        copy.Read();
+        for (var i = 0; i < 6; i++)
+            store.Replica.Writes.Set("k"u8, value);
+
+        copy.Read().ShouldBe("TRYAGAIN the keys change faster than the backup reads them");
+    }
+
+    [Fact]
     public void A_node_keeps_a_few_copies_and_only_while_they_are_read()
     {
         var copies = Enumerable.Range(0, 5).Select(_ => new TestCopy(_store.Replica)).ToList();

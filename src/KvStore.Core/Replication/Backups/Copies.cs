@@ -109,7 +109,7 @@ public sealed class Copies : IChangeListener
         {
             return copy.Walk(bytes, _collector.Collectable);
         }
-        catch (UnreadableValueException)
+        catch (Exception error) when (error is UnreadableValueException or RequestTooLargeException)
         {
             // The changes of this page are lost with it.
             Close(copy.Ticket);
@@ -124,7 +124,7 @@ public sealed class Copies : IChangeListener
         if (_open.Count == 0)
             _contents.Keyspace.Changes.Subscribe(this);
         // Random, so that the ticket of another node or of an earlier process finds nothing.
-        _open.Add(new(_contents.Keyspace, ticket: (long)(_data.NextRandom() >> 1) | 1)
+        _open.Add(new(_contents.Keyspace, _data.Writes.Account, ticket: (long)(_data.NextRandom() >> 1) | 1)
         {
             Collectable = _collector.Collectable,
             RottenEntries = _context.Counters.RottenEntries,

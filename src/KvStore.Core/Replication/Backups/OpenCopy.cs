@@ -9,10 +9,13 @@ namespace KvStore.Core.Replication.Backups;
 /// A copy of the keyspace for an exact backup: a walk over all entries, and the changes to the ranges that the walk has
 /// reached. As with a snapshot and its log, merging both by version gives the current state.
 /// </summary>
-internal sealed class OpenCopy(Keyspace keyspace, long ticket) : IEntryVisitor
+internal sealed class OpenCopy(Keyspace keyspace, MemoryAccount account, long ticket) : IEntryVisitor
 {
     /// <summary>A copy whose reader is this far behind the writes, beside the longest one, is given up.</summary>
     private const long MaxQueuedBytes = 64 << 20;
+
+    /// <summary>On a small node the queue gets this part of the free memory. Its pages take the rest.</summary>
+    private const int QueuePartOfRoom = 4;
 
     /// <summary>Keeps most blocks off the large object heap.</summary>
     private const int BlockBytes = 64 * 1024;
@@ -21,6 +24,7 @@ internal sealed class OpenCopy(Keyspace keyspace, long ticket) : IEntryVisitor
     private const int MaxSteps = 8 * 1024;
 
     private readonly Queue<ReadOnlyMemory<byte>> _blocks = new();
+    private readonly long _maxQueuedBytes = Math.Min(MaxQueuedBytes, account.RoomBytes / QueuePartOfRoom);
     private RecordBuffer _changes = new();
     private RecordBuffer _entries = new();
     private VersionStamp _flushVersion = keyspace.FlushVersion;
@@ -44,7 +48,7 @@ internal sealed class OpenCopy(Keyspace keyspace, long ticket) : IEntryVisitor
 
     public bool HasChanges => _blocks.Count > 0 || _changes.Count > 0;
 
-    public bool HasOverflowed => _queuedBytes - _longestBlockBytes > MaxQueuedBytes;
+    public bool HasOverflowed => _queuedBytes - _longestBlockBytes > _maxQueuedBytes;
 
     /// <summary>Queues a committed change, unless the walk has yet to reach its range.</summary>
     public void Add(ReadOnlySpan<byte> name, in EntryView entry)
@@ -89,8 +93,11 @@ internal sealed class OpenCopy(Keyspace keyspace, long ticket) : IEntryVisitor
         return _entries.Take();
     }
 
-    void IEntryVisitor.Visit(ReadOnlySpan<byte> key, in EntryView entry) =>
+    void IEntryVisitor.Visit(ReadOnlySpan<byte> key, in EntryView entry)
+    {
+        account.ChargeExport(entry.Length);
         _entries.Add(EntryRecord.Of(key, entry), IncarnationId.None);
+    }
 
     private void Seal()
     {

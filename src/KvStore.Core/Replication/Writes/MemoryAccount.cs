@@ -52,6 +52,9 @@ public sealed class MemoryAccount
     /// <summary>Its frame, a copy to repeat, its segments, and at the other end its frame and its arguments.</summary>
     private const int CopiesOfForwarded = 5;
 
+    /// <summary>In its page, and in a reply that doubles. A reader inside the node then reuses that memory.</summary>
+    private const int CopiesOfExported = 5;
+
     /// <summary>The cold values that were read last, and as many that wait to be reused.</summary>
     private const long ColdReadBytes = 2L * RecentValues.MaxBytes;
 
@@ -118,6 +121,10 @@ public sealed class MemoryAccount
         if (bytes > FreeBytes && !_isPrepaid && bytes > RoomBytes)
             throw new RequestTooLargeException(Refusal($"needs more than the {RoomBytes} bytes of free memory"));
     }
+
+    /// <summary>Charges for one value of a backup, which has no parts, before it is copied.</summary>
+    /// <exception cref="RequestTooLargeException">It does not fit.</exception>
+    public void ChargeExport(long valueBytes) => Charge(CopiesOfExported * valueBytes);
 
     /// <summary>Charges for the bytes that a command is about to write, and for its open transaction.</summary>
     /// <exception cref="RequestTooLargeException">They do not fit.</exception>

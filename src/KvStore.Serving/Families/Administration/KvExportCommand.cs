@@ -5,6 +5,7 @@ using KvStore.Core;
 using KvStore.Core.Backup;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Sharding;
+using KvStore.Core.Replication.Writes;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
@@ -78,7 +79,7 @@ internal static class KvExportCommand
         }
         if (!HasSoundClock(ref context) || !IsServed(ref context, range, division))
             return;
-        var page = new Page(range, context.Replica.Groups);
+        var page = new Page(range, context.Replica.Groups, context.Replica.Data.Writes.Account);
         try
         {
             var walk = new BackupWalk(context.Replica.Data, page, format, range)
@@ -164,7 +165,7 @@ internal static class KvExportCommand
         return true;
     }
 
-    private sealed class Page(int? range, Groups groups) : IEntryVisitor, IDisposable
+    private sealed class Page(int? range, Groups groups, MemoryAccount account) : IEntryVisitor, IDisposable
     {
         private byte[] _records = ArrayPool<byte>.Shared.Rent(2 * PageBytes);
 
@@ -180,6 +181,7 @@ internal static class KvExportCommand
         {
             if (range is not null && !groups.Owns(key))
                 return;
+            account.ChargeExport(entry.Length);
             var needed = Length + EntryRecord.MaxSize(key.Length, entry.Value.Length);
             if (needed > _records.Length)
                 Grow(needed);
