@@ -20,9 +20,9 @@ namespace KvStore.Backup;
 // 3. Replay. For each range, the reader merges the records by version in a scratch replica, and writes what clients
 //    would see there at the time of the cut (CopyReplay).
 //
-// A large range is first divided into batches of whole keys (KeyBatches). Only a single key makes a batch larger, and
-// the long values of such a hash or string go to a temporary file (ValueSpill). A restore and an undo use the same
-// batches, and read a large key from its batch again while they send it.
+// A large range is first divided into batches of whole keys (KeyBatches). A key that is too large for a batch is
+// divided by the names of its members (LargeKey), replayed a part at a time, and read from a sorted file (MemberFile).
+// A restore and an undo use the same batches, and read a large key from its batch again while they send it.
 //
 // While the copy runs:
 // * Slots may move. A copy has all keys of its node, and the cut says which count. The reader goes on until the cuts
@@ -40,8 +40,8 @@ namespace KvStore.Backup;
 // its pages as they come, so it breaks off if a range moves or loses its node half way.
 //
 // The RDB files of SAVE and SYNC come from the same copy (ExactSnapshot). After the replay of a batch, RdbSnapshot
-// writes its keys from the scratch replica: streams, documents and modules' values through DUMP, and the others member
-// by member. ArchiveUploader describes the continuous archive.
+// writes its keys from the scratch replica: streams, documents and modules' values as DUMP does (DumpOutput), and the
+// others member by member. ArchiveUploader describes the continuous archive.
 
 /// <summary>
 /// One backup of all groups, for <c>kv backup</c>, the console and the schedule. <see cref="ReadAsync"/> copies the
@@ -171,7 +171,7 @@ public sealed class BackupRun(BackupCluster cluster, long createdAtMs) : IEntryV
 
     private async Task ReplayAsync(Stream output, CancellationToken cancellation)
     {
-        using var replay = Replays.Create(this, _folder!);
+        using var replay = new BatchReplay(this, _folder!);
         await RunStepsAsync(range => StepsOf(range, replay), () => FlushAsync(output, cancellation), cancellation);
     }
 
@@ -201,7 +201,7 @@ public sealed class BackupRun(BackupCluster cluster, long createdAtMs) : IEntryV
         _encoded.ResetWrittenCount();
     }
 
-    private IEnumerable<int> StepsOf(int range, CopyReplay replay) => Inexactness is null
+    private IEnumerable<int> StepsOf(int range, BatchReplay replay) => Inexactness is null
         ? _exact!.Groups.SelectMany(group => group.Replay(replay, range))
         : _fuzzy!.Read(range).Blocks.Select(AddAll);
 

@@ -1,3 +1,4 @@
+using KvStore.Client;
 using KvStore.Core.Backup;
 using KvStore.Core.Replication.Backups;
 
@@ -27,8 +28,7 @@ internal sealed class GroupCopy(BackupCluster cluster, string group, string fold
     {
         // A node that fails is not asked to end the copy, which could take another timeout.
         (var asked, _ticket) = (_ticket, 0);
-        var reply = await cluster.AskAsync(
-            group, "KVDATA", "EXPORT", $"{asked}", "EXACT", $"{BackupFormat.NewestVersion}");
+        var reply = await AskForPageAsync(asked);
         try
         {
             if (reply.Items is not [var ticket, var entries, var changes, var state, var cut])
@@ -58,13 +58,12 @@ internal sealed class GroupCopy(BackupCluster cluster, string group, string fold
         }
     }
 
-    /// <inheritdoc cref="CopyReplay.Steps"/>
-    public IEnumerable<int> Replay(CopyReplay replay, int range) =>
-        BatchesOf(range).SelectMany(batch => replay.Steps(Cut!, range, batch.Blocks));
+    /// <inheritdoc cref="BatchReplay.Steps"/>
+    public IEnumerable<int> Replay(BatchReplay replay, int range) => replay.Steps(Cut!, range, RecordsOf(range));
 
-    /// <inheritdoc cref="CopyReplay.Keys"/>
-    public IEnumerable<(int Database, byte[] Key)> Keys(CopyReplay replay, int range) =>
-        BatchesOf(range).SelectMany(batch => replay.Keys(Cut!, batch.Blocks));
+    /// <inheritdoc cref="BatchReplay.Keys"/>
+    public IEnumerable<(int Database, byte[] Key)> Keys(BatchReplay replay, int range) =>
+        replay.Keys(Cut!, RecordsOf(range));
 
     public void Dispose()
     {
@@ -72,6 +71,20 @@ internal sealed class GroupCopy(BackupCluster cluster, string group, string fold
         _changes.Dispose();
     }
 
-    private IEnumerable<Records> BatchesOf(int range) =>
-        KeyBatches.Of(_entries.Read(range).Then(_changes.Read(range)), folder);
+    private async Task<Reply> AskForPageAsync(long ticket)
+    {
+        try
+        {
+            return await cluster.AskAsync(
+                group, "KVDATA", "EXPORT", $"{ticket}", "EXACT", $"{BackupFormat.NewestVersion}");
+        }
+        catch (BackupRefusedException error) when (error.LacksMemory)
+        {
+            // The node keeps queueing changes for a copy whose page it could not send.
+            _ticket = ticket;
+            throw new BackupException($"a node of group {group} has {BackupException.LongValue}");
+        }
+    }
+
+    private Records RecordsOf(int range) => _entries.Read(range).Then(_changes.Read(range));
 }

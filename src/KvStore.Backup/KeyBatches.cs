@@ -6,18 +6,6 @@ using KvStore.Core.Storage;
 
 namespace KvStore.Backup;
 
-/// <summary>Records without origin, which can be read again and again.</summary>
-/// <param name="Blocks">Each is valid until the next is read.</param>
-/// <param name="Weight">About the bytes of memory that they take once they are sorted by key.</param>
-internal readonly record struct Records(IEnumerable<ReadOnlyMemory<byte>> Blocks, long Weight)
-{
-    private const int OverheadBytes = 128;
-
-    public static long WeightOf(int recordBytes) => (long)recordBytes + OverheadBytes;
-
-    public Records Then(Records later) => new(Blocks.Concat(later.Blocks), Weight + later.Weight);
-}
-
 /// <summary>
 /// Divides records into batches of whole keys that fit in memory, as a Grace hash join does: too many are partitioned
 /// into a temporary file by the hash of their key, which ignores hash tags. Only a single key makes a batch larger.
@@ -35,6 +23,8 @@ internal static class KeyBatches
 
     private delegate void RecordAction(ulong? keyHash, ReadOnlySpan<byte> record);
 
+    public static ulong NewSeed() => BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
+
     /// <summary>Each batch can be read until the next is taken. A key's records keep their order.</summary>
     public static IEnumerable<Records> Of(Records records, string folder) =>
         records.Weight == 0 ? [] : Of([records], folder).Select(static batch => batch[0]);
@@ -43,7 +33,7 @@ internal static class KeyBatches
     public static IEnumerable<Records[]> Of(Records[] sources, string folder)
     {
         var weight = sources.Sum(static source => source.Weight);
-        var seed = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
+        var seed = NewSeed();
         if (weight <= MaxWeight || WeightBesideLargest(sources, seed) <= MaxWeight)
         {
             yield return sources;

@@ -154,16 +154,13 @@ public sealed class MomentBackup : IEntryVisitor, IDisposable
 
     private async Task ReplayAsync(string folder, Stream output, CancellationToken cancellation)
     {
-        using var replay = Replays.Create(this, folder);
+        using var replay = new BatchReplay(this, folder);
         await BackupRun.RunStepsAsync(StepsOf, FlushAsync, cancellation);
         Encoder.Complete();
         await FlushAsync();
 
         IEnumerable<int> StepsOf(int range) =>
-            from part in _groups
-            from batch in KeyBatches.Of(part.Records.Read(range), folder)
-            from cost in replay.Steps(part.Cut, range, batch.Blocks)
-            select cost;
+            _groups.SelectMany(part => replay.Steps(part.Cut, range, part.Records.Read(range)));
 
         async Task FlushAsync()
         {

@@ -3,7 +3,7 @@ using KvStore.Core.Slots;
 
 namespace KvStore.Backup.Redis;
 
-/// <summary>The keys of all groups as an exact backup has them, for a writer that needs each value whole.</summary>
+/// <summary>The keys of all groups as an exact backup has them, for a writer that takes one key at a time.</summary>
 public sealed class ExactSnapshot : IDisposable
 {
     private readonly BackupCluster _cluster;
@@ -32,6 +32,9 @@ public sealed class ExactSnapshot : IDisposable
     /// <summary>The code of the function libraries.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> Libraries { get; private set; } = [];
 
+    /// <inheritdoc cref="BatchReplay.MaxKeyWeight"/>
+    internal long MaxKeyWeight { get; init; } = KeyBatches.MaxWeight;
+
     /// <summary>Reads the cluster, which is not needed afterwards.</summary>
     /// <exception cref="BackupException">The cluster cannot give an exact copy now.</exception>
     public async Task ReadAsync()
@@ -44,7 +47,7 @@ public sealed class ExactSnapshot : IDisposable
     /// <summary>Yields each key once, with data that has it until the next. Databases alternate.</summary>
     public IEnumerable<(ReplicaData Data, int Database, byte[] Key)> Keys()
     {
-        using var replay = Replays.Create(output: null, _folder);
+        using var replay = new BatchReplay(output: null, _folder) { MaxKeyWeight = MaxKeyWeight };
         for (var range = 0; range < RangeSet.Ranges; range++)
         {
             foreach (var (database, key) in _copy.Groups.SelectMany(group => group.Keys(replay, range)))

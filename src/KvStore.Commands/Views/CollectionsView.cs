@@ -159,7 +159,9 @@ internal sealed class CollectionsView(ReplicaData data, int database, KeyType ty
 
     /// <summary>Finds a member, whatever the type of its key.</summary>
     public bool TryRead(ReadOnlySpan<byte> key, scoped ReadOnlySpan<byte> member, out EntryView entry) =>
-        data.Live.TryGet(Name(key, member), out entry);
+        data.Live.Spilled is { } spilled
+            ? spilled.TryGet(member, out entry)
+            : data.Live.TryGet(Name(key, member), out entry);
 
     /// <summary>Writes a member, whatever the type of its key.</summary>
     public void Write(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, ReadOnlySpan<byte> value, long expiresAtMs)

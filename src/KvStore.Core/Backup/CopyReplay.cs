@@ -6,12 +6,12 @@ namespace KvStore.Core.Backup;
 
 /// <summary>
 /// Turns the pages of a copy into the entries that clients saw at its cut. It merges them in a scratch replica, as
-/// recovery does. The caller divides them into batches of whole keys from one range, which must fit in memory apart
-/// from the long values of hashes and chunked strings.
+/// recovery does. The caller divides them into batches of whole keys from one range, which must fit in memory, and
+/// into <see cref="ILargeKey"/>s.
 /// </summary>
-/// <param name="output">Receives the entries of <see cref="Steps"/>; null if that is not used.</param>
+/// <param name="output">Receives the entries; null if only the keys are read.</param>
 /// <param name="hashSeed">Secret from clients.</param>
-public sealed class CopyReplay(IEntryVisitor? output, ulong hashSeed) : IDisposable
+public sealed partial class CopyReplay(IEntryVisitor? output, ulong hashSeed) : IDisposable
 {
     private const int KeysPerScan = 1024;
 
@@ -19,22 +19,35 @@ public sealed class CopyReplay(IEntryVisitor? output, ulong hashSeed) : IDisposa
     internal static readonly VersionStamp OnlyIfPresent = new(ulong.MaxValue, IncarnationId.None);
 
     private readonly Replica _scratch = new(new ReplicaSettings(), new(1), hashSeed, "backup");
-    private readonly ValueSpill? _spill;
 
     /// <summary>The batch that was loaded last.</summary>
     public ReplicaData Data => _scratch.Data;
 
-    /// <summary>Takes those long values. Without one they stay in memory.</summary>
-    public ISpillFile SpillFile { init => _spill = new(Data.Keyspace, value); }
+    /// <summary>Whether a record is applied only if its entry exists.</summary>
+    public static bool IsConditional(in EntryRecord record) => record.Replaced == OnlyIfPresent;
 
     /// <summary>Replays a batch. It yields the cost of each step, in entries, so that the caller can pause.</summary>
     /// <param name="cut">The cut of the last page.</param>
     /// <param name="range">From 0 to 63.</param>
     /// <param name="blocks">The batch's records: those of the walk first, which keeps the order of fields.</param>
-    public IEnumerable<int> Steps(CopyCut cut, int range, IEnumerable<ReadOnlyMemory<byte>> blocks)
+    public IEnumerable<int> Steps(CopyCut cut, int range, IEnumerable<ReadOnlyMemory<byte>> blocks) =>
+        Load(cut, blocks).Concat(Walk(cut, range));
+
+    /// <summary>Replays a batch without an output, and yields its keys in <see cref="Data"/>.</summary>
+    /// <param name="cut">The cut of the last page.</param>
+    /// <param name="blocks">The batch's records.</param>
+    public IEnumerable<(int Database, byte[] Key)> Keys(CopyCut cut, IEnumerable<ReadOnlyMemory<byte>> blocks) =>
+        KeysAfter(Load(cut, blocks), cut);
+
+    /// <inheritdoc/>
+    public void Dispose()
     {
-        foreach (var cost in Load(cut, blocks))
-            yield return cost;
+        _scratch.Dispose();
+        SpillFile?.Dispose();
+    }
+
+    private IEnumerable<int> Walk(CopyCut cut, int range)
+    {
         var walk = new BackupWalk(Data, output!, BackupFormat.Version, range)
         {
             PartBytes = cut.LongestBytes,
@@ -48,12 +61,9 @@ public sealed class CopyReplay(IEntryVisitor? output, ulong hashSeed) : IDisposa
         }
     }
 
-    /// <summary>Replays a batch as <see cref="Steps"/> does, and yields its keys in <see cref="Data"/>.</summary>
-    /// <param name="cut">The cut of the last page.</param>
-    /// <param name="blocks">The batch's records.</param>
-    public IEnumerable<(int Database, byte[] Key)> Keys(CopyCut cut, IEnumerable<ReadOnlyMemory<byte>> blocks)
+    private IEnumerable<(int Database, byte[] Key)> KeysAfter(IEnumerable<int> load, CopyCut cut)
     {
-        _ = Load(cut, blocks).Count();
+        _ = load.Count();
         // The scan ends before the first read, which may change the tables and so make it repeat keys.
         var (keys, cursor) = (new KeyList(), 0UL);
         do
@@ -66,17 +76,10 @@ public sealed class CopyReplay(IEntryVisitor? output, ulong hashSeed) : IDisposa
         }
     }
 
-    /// <inheritdoc/>
-    public void Dispose()
-    {
-        _scratch.Dispose();
-        _spill?.Dispose();
-    }
-
     private IEnumerable<int> Load(CopyCut cut, IEnumerable<ReadOnlyMemory<byte>> blocks)
     {
         _scratch.Data.Keyspace.Clear();
-        _spill?.Clear();
+        Detach();
         _scratch.Data.Keyspace.IsRecovering = true;
         _scratch.Data.Keyspace.RaiseFlushVersion(cut.FlushVersion);
         foreach (var block in blocks)
@@ -104,14 +107,13 @@ public sealed class CopyReplay(IEntryVisitor? output, ulong hashSeed) : IDisposa
 
     private void Apply(in EntryRecord record, Keyspace keyspace)
     {
-        if (record.Replaced == OnlyIfPresent
+        if (IsConditional(record)
             && (!keyspace.TryGet(record.Key, out var entry) || entry.WrittenClock > entry.Version.Clock))
             return;
         if (record.Kind != RecordKind.Patch)
             keyspace.Apply(record.Key, record.Entry, out _, out _);
         else if (keyspace.Documents.VersionOf(record.Key) < record.Version && PatchChain.PatchOf(record) is { } patch)
             keyspace.Documents.TryPatch(record.Key, record.Version, record.ExpiresAtMs, patch);
-        _spill?.OnApplied(record.Key, record.Value.Length);
     }
 
     private sealed class KeyList : IKeyVisitor

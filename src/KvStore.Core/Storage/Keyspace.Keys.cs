@@ -253,6 +253,27 @@ public sealed unsafe partial class Keyspace
         return expired;
     }
 
+    /// <summary>
+    /// Visits the live members of one type under a key, in the order of their names if the type has one, whether or not
+    /// clients see that type. A field with a deadline is named as in a backup. Returns how many members it has passed.
+    /// </summary>
+    internal int VisitEvenIfHidden(ReadOnlySpan<byte> key, KeyType type, long nowMs, IEntryVisitor visitor)
+    {
+        var place = Find(key, out var partition);
+        if (partition.MembersOf(place.Key).OfType(type) is not { Exists: true } set)
+            return 0;
+        var mark = _codec.Scratch.Mark;
+        for (var walk = new PlaceWalk(place, set); walk.MoveNext(); _codec.Scratch.Release(mark))
+        {
+            var entry = partition.Expirer.Effective(walk.Place);
+            if (!entry.IsLive(nowMs) || partition.Fields.HasPassed(walk.Place, nowMs))
+                continue;
+            var fieldMs = partition.Fields.ExpiryOf(walk.Place).TimeMs;
+            visitor.Visit(ExpiringField.Join(partition.NameOf(walk.Place), fieldMs), entry);
+        }
+        return set.Count;
+    }
+
     /// <summary>Turns expired members into tombstones of the same version, and returns how many.</summary>
     /// <param name="key">The storage key of the collection.</param>
     /// <param name="nowMs">Unix milliseconds.</param>

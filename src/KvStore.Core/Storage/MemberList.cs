@@ -32,6 +32,7 @@ public readonly unsafe struct MemberList
 
     private readonly MemberSet _set;
     private readonly PageTree* _tree;
+    private readonly ISpilledMembers? _spilled;
 
     internal MemberList(in MemberSet set, long expiresAtMs)
     {
@@ -39,6 +40,9 @@ public readonly unsafe struct MemberList
         _tree = set.Large == null ? null : Type == KeyType.SortedSet ? &set.Large->Scores : &set.Large->Names;
         Count = _tree == null ? set.Live : _tree->Live;
     }
+
+    internal MemberList(ISpilledMembers spilled) =>
+        (_spilled, Type, Count, ExpiresAtMs) = (spilled, spilled.Type, spilled.Count, spilled.ExpiresAtMs);
 
     /// <summary>How many members there are.</summary>
     public int Count { get; }
@@ -61,6 +65,8 @@ public readonly unsafe struct MemberList
             ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual((uint)rank, (uint)Count, nameof(rank));
             if (_tree == null)
             {
+                if (_spilled is not null)
+                    return _spilled.At(rank);
                 var packed = Record.Members(_set.Key);
                 return MemberOf(_set.Codec, packed, packed.SkipLive(packed.Start, rank));
             }
@@ -91,7 +97,7 @@ public readonly unsafe struct MemberList
     }
 
     /// <summary>In a list or stream: how many members have a name below this one.</summary>
-    public int LowerBound(scoped ReadOnlySpan<byte> name) => RankOf(SortKey.OfName(name));
+    public int LowerBound(scoped ReadOnlySpan<byte> name) => _spilled?.LowerBound(name) ?? RankOf(SortKey.OfName(name));
 
     /// <summary>As above, for a result that is known to be a rank or shortly after it. It searches linearly.</summary>
     public int LowerBoundFrom(int rank, scoped ReadOnlySpan<byte> name)
@@ -145,7 +151,9 @@ public readonly unsafe struct MemberList
         new(codec.NameOf(page, member), codec.ValueOf(page, MemberCodec.HeaderOf(page, member)));
 
     private Enumerator Walk(int first, int count, int step) =>
-        count <= 0 ? default : new(_set.Codec, new(_set.Key, _tree, first, count, step));
+        count <= 0 ? default
+        : _spilled is null ? new(_set.Codec, new(_set.Key, _tree, first, count, step))
+        : new(null!, new(default(PageView), first, count, step), _spilled);
 
     private int RankOf(scoped in SortKey key)
     {
@@ -168,23 +176,29 @@ public readonly unsafe struct MemberList
     public struct Enumerator
     {
         private readonly MemberCodec _codec;
+        private readonly ISpilledMembers? _spilled;
         private MemberWalk _walk;
 
-        internal Enumerator(MemberCodec codec, MemberWalk walk) => (_codec, _walk) = (codec, walk);
+        internal Enumerator(MemberCodec codec, MemberWalk walk, ISpilledMembers? spilled = null) =>
+            (_codec, _walk, _spilled) = (codec, walk, spilled);
 
         /// <summary>The current member.</summary>
-        public readonly Member Current => MemberOf(_codec, _walk.Page, _walk.Current);
+        public readonly Member Current =>
+            _spilled is null ? MemberOf(_codec, _walk.Page, _walk.Current) : _spilled.At(_walk.Rank);
 
         /// <summary>The current member's name, without the cost of unpacking its value.</summary>
-        public readonly ReadOnlySpan<byte> Name => _codec.NameOf(_walk.Page, _walk.Current);
+        public readonly ReadOnlySpan<byte> Name =>
+            _spilled is null ? _codec.NameOf(_walk.Page, _walk.Current) : _spilled.At(_walk.Rank).Name;
 
         /// <summary>The current member's value, without the cost of unpacking its name.</summary>
-        public readonly ReadOnlySpan<byte> Value => _codec.ValueOf(_walk.Page, _walk.Header);
+        public readonly ReadOnlySpan<byte> Value =>
+            _spilled is null ? _codec.ValueOf(_walk.Page, _walk.Header) : _spilled.At(_walk.Rank).Value;
 
         /// <summary>The length of the current member's value, which this does not read if it is cold.</summary>
         public readonly int ValueLength => Stored.Length;
 
-        internal readonly StoredValue Stored => _codec.StoredOf(_walk.Page, _walk.Header);
+        internal readonly StoredValue Stored =>
+            _spilled is null ? _codec.StoredOf(_walk.Page, _walk.Header) : new(Value);
 
         internal readonly Scratch Scratch => _codec.Scratch;
 
@@ -194,6 +208,6 @@ public readonly unsafe struct MemberList
         public readonly Enumerator GetEnumerator() => this;
 
         /// <summary>Advances; false at the end.</summary>
-        public bool MoveNext() => _walk.MoveNext();
+        public bool MoveNext() => _spilled is null ? _walk.MoveNext() : _walk.MoveRank();
     }
 }

@@ -76,7 +76,7 @@ internal sealed class BackupSchedule : IAsyncDisposable
         catch (Exception error) when (!cancellation.IsCancellationRequested)
         {
             // Whatever has failed, the schedule must go on and report it.
-            _last = _last with { Error = error.Message.ReplaceLineEndings(" "), IsListed = isListed };
+            _last = _last with { Error = BackupException.CauseOf(error), IsListed = isListed };
             if (!_node.IsStopping)
                 _log.Warning("the scheduled backup failed: {0}", _last.Error);
             return _settings.Interval;

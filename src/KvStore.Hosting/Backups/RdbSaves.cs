@@ -191,7 +191,7 @@ internal sealed class RdbSaves : IRdbSaves, IDisposable
         catch (Exception error)
         {
             // Whatever has failed, the saves must go on and report it.
-            failure = cancellation.IsCancellationRequested ? "the node stopped" : error.Message.ReplaceLineEndings(" ");
+            failure = cancellation.IsCancellationRequested ? "the node stopped" : BackupException.CauseOf(error);
         }
         _triedAtMs = NowMs;
         lock (_gate)
@@ -247,7 +247,7 @@ internal sealed class RdbSaves : IRdbSaves, IDisposable
         catch (Exception error)
         {
             // Whatever has failed, the stop must go on.
-            return error.Message.ReplaceLineEndings(" ");
+            return BackupException.CauseOf(error);
         }
     }
 

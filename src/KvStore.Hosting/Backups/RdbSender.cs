@@ -38,10 +38,10 @@ internal sealed class RdbSender(RdbSource source, string folder, ILoggingAdapter
         }
         catch (Exception error)
         {
-            log.Warning("the RDB file for a client's SYNC is incomplete: {0}", error.Message);
+            log.Warning("the RDB file for a client's SYNC is incomplete: {0}", BackupException.CauseOf(error));
             if (hasBegun)
                 return;
-            end = $"-ERR {error.Message.ReplaceLineEndings(" ")}\r\n";
+            end = $"-ERR {BackupException.CauseOf(error)}\r\n";
         }
         finally
         {

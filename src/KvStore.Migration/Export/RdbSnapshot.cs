@@ -1,9 +1,9 @@
 using KvStore.Backup.Redis;
 using KvStore.Commands;
 using KvStore.Commands.Views.Modules;
+using KvStore.Commands.Views.Types;
 using KvStore.Core.Storage;
 using KvStore.Migration.Import.Writing;
-using KvStore.Protocol.Resp;
 using KvStore.Serving.Views;
 
 namespace KvStore.Migration.Export;
@@ -13,7 +13,6 @@ internal sealed class RdbSnapshot(ExactSnapshot snapshot, Stream output, bool is
 {
     private const int MaxNamedKeys = 5;
 
-    private readonly ReplyBuffer _dump = new(Array.MaxLength);
     private readonly List<string> _ownNames = [];
     private long _ownCount;
 
@@ -37,8 +36,8 @@ internal sealed class RdbSnapshot(ExactSnapshot snapshot, Stream output, bool is
             var key = new ExportedKey(database, name, Type: "", expiresAtMs > 0 ? expiresAtMs : -1);
             if (view.TryGet(name, out var text, out var type))
                 values.WriteString(key, text);
-            else if (!values.TryWrite(key, type, view.Collections(type)))
-                writer.WriteKey(key, Dump(view, name, type));
+            else if (!values.TryWrite(key, type, view.Collections(type), data.Live.Spilled))
+                WriteDump(writer, key, view, (EncodedType)StoreCommands.Table.Types.OfKey(view, name, type));
         }
         writer.Complete();
         var shortfalls = string.Join(", and ", Shortfalls());
@@ -55,16 +54,10 @@ internal sealed class RdbSnapshot(ExactSnapshot snapshot, Stream output, bool is
         yield return $"has values in KvStore's own layout, which Redis skips: {string.Join(", ", _ownNames)}{others}";
     }
 
-    private ReadOnlySpan<byte> Dump(DatabaseView view, byte[] key, KeyType type)
+    private void WriteDump(RdbWriter writer, ExportedKey key, DatabaseView view, EncodedType type)
     {
-        _dump.Clear();
-        var reply = new ReplyWriter(_dump);
-        reply.Begin(ReplyFormat.Resp2);
-        var collection = StoreCommands.Table.Types.OfKey(view, key, type);
-        collection.Dump(view, key, reply);
-        var payload = _dump.Written[(_dump.Written.IndexOf((byte)'\n') + 1)..^"\r\n".Length];
-        if (collection is ModuleValueType module && ModuleDump.IsOwn(payload) && ++_ownCount <= MaxNamedKeys)
-            _ownNames.Add($"the {module.View.Title} {ImportReport.Show(key)} in database {view.Database}");
-        return payload;
+        var isOwn = writer.WriteKey(key, dump => type.Dump(view, key.Name, dump));
+        if (isOwn && type is ModuleValueType module && ++_ownCount <= MaxNamedKeys)
+            _ownNames.Add($"the {module.View.Title} {ImportReport.Show(key.Name)} in database {view.Database}");
     }
 }

@@ -38,12 +38,12 @@ internal sealed class RdbValues(RdbWriter writer, RdbDialect dialect)
     }
 
     /// <summary>False for a type that only DUMP can encode.</summary>
-    public bool TryWrite(ExportedKey key, KeyType type, ICollections collections)
+    public bool TryWrite(ExportedKey key, KeyType type, ICollections collections, ISpilledMembers? spilled)
     {
         switch (type)
         {
             case KeyType.Hash:
-                WriteHash(key, collections);
+                WriteHash(key, collections, spilled);
                 return true;
             case KeyType.List or KeyType.Set:
                 WriteElements(key, collections.Members(key.Name), isList: type == KeyType.List);
@@ -75,10 +75,11 @@ internal sealed class RdbValues(RdbWriter writer, RdbDialect dialect)
         }
     }
 
-    private void WriteHash(ExportedKey key, ICollections hashes)
+    private void WriteHash(ExportedKey key, ICollections hashes, ISpilledMembers? spilled)
     {
-        var deadlines = hashes.Deadlines(key.Name);
-        var type = deadlines.Count == 0 ? Hash : dialect switch
+        var minimumMs = spilled?.EarliestFieldDeadlineMs
+            ?? hashes.Deadlines(key.Name).Select(static field => field.DeadlineMs).DefaultIfEmpty().Min();
+        var type = minimumMs == 0 ? Hash : dialect switch
         {
             RdbDialect.Valkey9 => RdbWriter.ValkeyExpiringHash,
             RdbDialect.Redis70 =>
@@ -86,22 +87,23 @@ internal sealed class RdbValues(RdbWriter writer, RdbDialect dialect)
             _ => RdbWriter.RedisExpiringHash,
         };
         writer.BeginKey(key, type);
-        var minimumMs = deadlines.Select(static field => field.DeadlineMs).DefaultIfEmpty().Min();
         if (type == RdbWriter.RedisExpiringHash)
             RdbWriter.WriteNumber(Output, minimumMs);
         var fields = hashes.Members(key.Name);
         RdbText.WriteLength(Output, fields.Count);
-        var next = 0;
+        var rank = 0;
         foreach (var field in fields)
         {
-            var expires = next < deadlines.Count && field.Name.SequenceEqual(deadlines[next].Field);
-            var deadlineMs = expires ? deadlines[next++].DeadlineMs : -1;
+            var deadlineMs = type == Hash
+                ? 0
+                : spilled?.FieldDeadlineAt(rank++) ?? hashes.DeadlineOf(key.Name, field.Name);
+            var expires = deadlineMs != 0;
             if (type == RdbWriter.RedisExpiringHash)
                 WriteLongLength(expires ? deadlineMs - minimumMs + 1 : 0);
             RdbText.Write(Output, field.Name);
             RdbText.Write(Output, field.Value);
             if (type == RdbWriter.ValkeyExpiringHash)
-                RdbWriter.WriteNumber(Output, deadlineMs);
+                RdbWriter.WriteNumber(Output, expires ? deadlineMs : -1);
         }
     }
 

@@ -5,6 +5,7 @@ using KvStore.Commands.Views.Modules;
 using KvStore.DataTypes.Hashes;
 using KvStore.DataTypes.Streams;
 using KvStore.Migration.Errors;
+using KvStore.Migration.Import.Records;
 using KvStore.Migration.Import.Redis;
 
 namespace KvStore.Migration.Export;
@@ -77,7 +78,7 @@ internal sealed class RdbWriter
     {
         if (ModuleDump.IsOwn(payload))
         {
-            OwnValue.Write(_buffer, new(key.Database, key.Name, key.ExpiresAtMs < 0 ? null : key.ExpiresAtMs), payload);
+            OwnValue.Write(_buffer, RecordOf(key), payload);
             return;
         }
         // Only a server other than KvStore dumps encodings that the file's header does not allow.
@@ -91,6 +92,28 @@ internal sealed class RdbWriter
         };
         BeginKey(key, value[0]);
         _buffer.Write(value[1..^DumpPayload.FooterBytes]);
+    }
+
+    /// <summary>Writes a key without holding its dump. Returns whether it has KvStore's own layout.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="dump">Runs twice for a long value, whose layout and length must be known first.</param>
+    public bool WriteKey(ExportedKey key, Action<DumpOutput> dump)
+    {
+        byte[]? head = null;
+        var measured = new DumpOutput { OnPart = part => head ??= part.ToArray() };
+        dump(measured);
+        if (head is null)
+        {
+            var payload = measured.Seal();
+            WriteKey(key, payload);
+            return ModuleDump.IsOwn(payload);
+        }
+        var isOwn = ModuleDump.IsOwn(head);
+        if (isOwn)
+            WriteOwnInParts(key, dump, measured.Length);
+        else
+            WriteInParts(key, dump);
+        return isOwn;
     }
 
     public void BeginKey(ExportedKey key, byte type)
@@ -116,6 +139,41 @@ internal sealed class RdbWriter
         WriteNumber(_buffer, unchecked((long)_buffer.Checksum));
         _buffer.Flush();
         _file.Flush();
+    }
+
+    private static RecordKey RecordOf(ExportedKey key) =>
+        new(key.Database, key.Name, key.ExpiresAtMs < 0 ? null : key.ExpiresAtMs);
+
+    private static void Pass(Action<DumpOutput> dump, Action<ReadOnlySpan<byte>> onPart)
+    {
+        var output = new DumpOutput { OnPart = onPart };
+        dump(output);
+        output.Flush();
+    }
+
+    // The file has the key between the type and the value.
+    private void WriteInParts(ExportedKey key, Action<DumpOutput> dump)
+    {
+        var isFirst = true;
+        Pass(dump, part =>
+        {
+            if (isFirst)
+                BeginKey(key, part[0]);
+            _buffer.Write(isFirst ? part[1..] : part);
+            isFirst = false;
+        });
+    }
+
+    private void WriteOwnInParts(ExportedKey key, Action<DumpOutput> dump, long length)
+    {
+        OwnValue.WriteHead(_buffer, RecordOf(key), length + DumpPayload.FooterBytes);
+        var checksum = 0UL;
+        Pass(dump, part =>
+        {
+            checksum = Crc64.Of(part, checksum);
+            _buffer.Write(part);
+        });
+        DumpPayload.WriteFooter(_buffer, checksum);
     }
 
     private ReadOnlySpan<byte> ConvertHash(ReadOnlySpan<byte> payload)

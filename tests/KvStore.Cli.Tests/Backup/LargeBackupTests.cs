@@ -7,6 +7,8 @@ using KvStore.Cli.Arguments;
 using KvStore.Cli.Backup;
 using KvStore.Cli.Printing;
 using KvStore.Client;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
 using KvStore.Migration;
@@ -49,6 +51,10 @@ public sealed class LargeBackupTests : IAsyncLifetime
     [InlineData("SET {app}:#")]
     [InlineData("HSET hash #")]
     [InlineData("APPEND text")]
+    [InlineData("RPUSH list")]
+    [InlineData("SADD set")]
+    [InlineData("ZADD scores #")]
+    [InlineData("XADD stream * field")]
     public async Task A_snapshot_holds_a_bounded_part_of_the_data_and_leaves_no_file(string command)
     {
         await FillAsync(command);
@@ -69,6 +75,7 @@ public sealed class LargeBackupTests : IAsyncLifetime
     [InlineData("SET {app}:#", "GET {app}:#", false)]
     [InlineData("SET {app}:#", "GET {app}:#", true)]
     [InlineData("HSET hash #", "HGET hash #", false)]
+    [InlineData("RPUSH list", "LINDEX list #", true)]
     [InlineData("APPEND text", "GETRANGE text #00000 #99999", true)]
     public async Task A_restore_or_an_undo_holds_a_bounded_part_of_the_data(string command, string read, bool isUndo)
     {
@@ -133,6 +140,84 @@ public sealed class LargeBackupTests : IAsyncLifetime
 
             written.ToArray().SequenceEqual(dumped.ToArray()).ShouldBeTrue(fill);
         }
+    }
+
+    [Theory]
+    [InlineData("", "RPUSH k #-padding", 300)]
+    [InlineData("", "SETRANGE k #000 #", 300)]
+    [InlineData("", "XADD k #-1 f #;XGROUP CREATE k g# 0;XREADGROUP GROUP g1 c# STREAMS k >", 30)]
+    [InlineData("XGROUP CREATE k g 0 MKSTREAM", "XADD k #-1 f #;XREADGROUP GROUP g c STREAMS k >", 1_500)]
+    [InlineData("TS.CREATE k ENCODING UNCOMPRESSED LABELS a b", "TS.ADD k #7 #.#", 5_000)]
+    [InlineData("BF.RESERVE k 0.001 100000", "BF.ADD k #", 500)]
+    [InlineData("CF.RESERVE k 200000", "CF.ADD k #", 500)]
+    [InlineData("CMS.INITBYDIM k 20000 4", "CMS.INCRBY k # 1", 500)]
+    [InlineData("TOPK.RESERVE k 50 2000 4 0.9", "TOPK.ADD k #", 500)]
+    [InlineData("TDIGEST.CREATE k COMPRESSION 1000", "TDIGEST.ADD k #", 1_000)]
+    public async Task A_key_that_is_replayed_and_written_in_parts_has_the_bytes_of_its_dump(
+        string create, string add, int count)
+    {
+        var commands = Enumerable.Range(1, count).SelectMany(i => add.Split(';').Select(line => Words(line, i)))
+            .Prepend(Words(create.Length > 0 ? create : "PING", 0)).Append(Words("EXPIRE k 500", 0));
+        foreach (var reply in await Task.WhenAll(commands.Select(words => _connection.SendAsync(words))))
+            reply.IsError.ShouldBeFalse(reply.ToString());
+        using MemoryStream written = new(), dumped = new();
+        var writer = new RdbWriter(dumped, RdbDialect.Redis70);
+        var key = new ExportedKey(0, [(byte)'k'], "", (await _connection.SendAsync("PEXPIRETIME", "k")).Integer);
+        writer.WriteKey(key, (await _connection.SendAsync("DUMP", "k")).Bytes.Span);
+        writer.Complete();
+        using var snapshot = new ExactSnapshot(_cluster, _folder) { MaxKeyWeight = 2_000 };
+        await snapshot.ReadAsync();
+
+        RedisFiles.Write(snapshot, written, isForValkey: false, CancellationToken.None);
+
+        snapshot.Keys().Select(static key => key.Data.Live.Spilled is not null).ShouldBe([true]);
+        written.ToArray().SequenceEqual(dumped.ToArray()).ShouldBeTrue();
+    }
+
+    [Fact]
+    public async Task The_fields_of_a_hash_that_is_replayed_in_parts_keep_their_deadlines()
+    {
+        var fields = Enumerable.Range(100, 200).ToList();
+        foreach (var field in fields)
+            await _connection.SendAsync("HSET", "k", $"<{field}>", "v");
+        foreach (var field in fields.Where(static field => field % 2 == 0))
+            await _connection.SendAsync("HPEXPIRE", "k", $"{field}", "FIELDS", "1", $"<{field}>");
+        using var snapshot = new ExactSnapshot(_cluster, _folder) { MaxKeyWeight = 2_000 };
+        await snapshot.ReadAsync();
+        using var file = new MemoryStream();
+
+        RedisFiles.Write(snapshot, file, isForValkey: true, CancellationToken.None);
+
+        var bytes = file.ToArray();
+        foreach (var field in fields)
+        {
+            var head = Encoding.ASCII.GetBytes($"<{field}>\u0001v");
+            BitConverter.ToInt64(bytes, bytes.AsSpan().IndexOf(head) + head.Length)
+                .ShouldBe(field % 2 == 0 ? FakeNode.StartMs + field : -1);
+        }
+    }
+
+    [Fact]
+    public async Task A_value_for_which_the_node_has_no_room_fails_a_backup_with_its_cause_and_leaves_no_copy_open()
+    {
+        var replica = new Replica(new ReplicaSettings { MachineMemoryBytes = 48 << 20 }, new(8), 8, "small");
+        replica.Advance(FakeNode.StartMs);
+        using var node = new FakeNode("small", replica, cluster: null);
+        var line = CommandLine.Parse(["--timeout", "300", node.Gateway]);
+        using var connection = await NodeConnection.OpenAsync(line);
+        using var cluster = new DialedCluster(line, new Terminal(Stream.Null, Stream.Null, Stream.Null), connection);
+        (await connection.SendAsync("RPUSH", "k", new string('v', 2 << 20))).Integer.ShouldBe(1);
+
+        // More often than a node has copies.
+        for (var attempt = 0; attempt < 5; attempt++)
+        {
+            using var snapshot = new ExactSnapshot(cluster, _folder);
+            var error = await Should.ThrowAsync<BackupException>(snapshot.ReadAsync);
+            error.Message.ShouldContain("too little free memory to copy the longest value");
+        }
+        using var inexact = new BackupRun(cluster, FakeNode.StartMs);
+        await inexact.ReadAsync(folder: null);
+        await Should.ThrowAsync<BackupRefusedException>(() => inexact.WriteAsync(Stream.Null, CancellationToken.None));
     }
 
     private static string Value(int number) => $"<{number}>".PadRight(ValueBytes, 'x');

@@ -17,6 +17,9 @@ public sealed class LiveKeys
     /// <summary>Collects the keys that reads find expired while a draft is open; null at other times.</summary>
     internal HashSet<byte[]>? FoundExpired { get; set; }
 
+    /// <summary>The members of a scratch replica's only key, if they are in a file; otherwise null.</summary>
+    public ISpilledMembers? Spilled { get; internal set; }
+
     /// <inheritdoc cref="Keyspace.UsesManyFieldDeadlines"/>
     public bool UsesManyFieldDeadlines => _keyspace.UsesManyFieldDeadlines;
 
@@ -112,6 +115,8 @@ public sealed class LiveKeys
         type = members.Type;
         if (type == KeyType.None)
             TryGet(key, out _, out type);
+        if (Spilled is not null)
+            return new(Spilled);
         if (!mayHaveExpired)
             return members;
         ExpireMembers(key);

@@ -46,6 +46,8 @@ internal unsafe struct MemberWalk
 
     public readonly byte* Current => _at;
 
+    public readonly int Rank => _rank;
+
     public readonly MemberHeader Header => MemberCodec.HeaderOf(_page, _at);
 
     /// <summary>Walks over all members of a hash or set in the order of their arrival.</summary>
@@ -62,6 +64,13 @@ internal unsafe struct MemberWalk
         }
         Array.Sort(listed, static (one, other) => other.Sequence.CompareTo(one.Sequence));
         return new(null, tree, 0, listed.Length, step: -1) { _listed = listed, _leftInPage = listed.Length };
+    }
+
+    /// <summary>Advances only <see cref="Rank"/>, for members that are in no page.</summary>
+    public bool MoveRank()
+    {
+        _rank += _step;
+        return _left-- > 0;
     }
 
     public bool MoveNext()

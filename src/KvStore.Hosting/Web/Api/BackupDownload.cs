@@ -54,9 +54,10 @@ internal sealed class BackupDownload(
         {
             throw ApiException.Of(error.Reply);
         }
-        catch (Exception error) when (error is BackupInterruptedException or BackupException or IOException)
+        catch (Exception error)
+            when (error is BackupInterruptedException or BackupException or IOException or OutOfMemoryException)
         {
-            throw new ApiException("UNAVAILABLE", $"no backup was made: {error.Message}");
+            throw new ApiException("UNAVAILABLE", $"no backup was made: {BackupException.CauseOf(error)}");
         }
         finally
         {

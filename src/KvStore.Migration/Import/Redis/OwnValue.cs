@@ -25,16 +25,22 @@ internal static class OwnValue
 
     public static void Write(IBufferWriter<byte> output, RecordKey key, ReadOnlySpan<byte> payload)
     {
+        WriteHead(output, key, payload.Length);
+        output.Write(payload);
+    }
+
+    /// <summary>Writes all that precedes a payload.</summary>
+    public static void WriteHead(IBufferWriter<byte> output, RecordKey key, long payloadBytes)
+    {
         output.Write([AuxiliaryField]);
         RdbText.Write(output, Field);
-        RdbText.WriteLength(output, checked(HeadBytes + key.Name.Length + payload.Length));
+        ModuleDump.WriteNumber(output, (ulong)(HeadBytes + key.Name.Length + payloadBytes));
         Span<byte> head = stackalloc byte[HeadBytes];
         BinaryPrimitives.WriteInt32LittleEndian(head, key.Database);
         BinaryPrimitives.WriteInt64LittleEndian(head[ExpiryAt..], key.ExpiresAtMs ?? -1);
         BinaryPrimitives.WriteInt32LittleEndian(head[KeyLengthAt..], key.Name.Length);
         output.Write(head);
         output.Write(key.Name);
-        output.Write(payload);
     }
 
     /// <summary>Reads the string of such a field. False if it is malformed.</summary>
