@@ -51,7 +51,13 @@ public sealed class ReplyBuffer
     // What a reply within another may have in any case: every status, and every error that the store gives by itself.
     private const int ShortReplyBytes = 1024;
 
+    // A measured reply lacks the digits of its lengths, so it gets one part in this many more.
+    private const int UnmeasuredPart = 8;
+
     private readonly int _maxReplyBytes;
+
+    // The start of the reply that was measured last, and its least size.
+    private (int ReplyStart, long Bytes) _measured;
 
     // From where on the limit counts, where it is not from the beginning of the reply: within another one.
     private long? _limitedFrom;
@@ -90,6 +96,7 @@ public sealed class ReplyBuffer
     {
         Length = 0;
         ReplyStart = 0;
+        _measured = default;
         if (_bytes.Length > RetainedBytes)
             Replace(GC.AllocateUninitializedArray<byte>(InitialBytes), isRented: false);
     }
@@ -113,6 +120,12 @@ public sealed class ReplyBuffer
         if (_bytes.Length - Length < count)
             Grow(count);
         return MemoryMarshal.CreateSpan(ref Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(_bytes), Length), count);
+    }
+
+    internal void Expect(long replyBytes)
+    {
+        ThrowIfTooLong(replyBytes);
+        _measured = (ReplyStart, replyBytes);
     }
 
     internal void ThrowIfTooLong(long replyBytes)
@@ -196,11 +209,11 @@ public sealed class ReplyBuffer
     private void EnlargeIfAdmitted(int count, bool isDirect)
     {
         var needed = (long)Length + count;
-        var size = SizeFor(needed);
+        var size = MeasuredSizeFor(needed, isDirect) ?? SizeFor(needed);
         Claim?.Admit(size, count, isDirect);
         try
         {
-            Enlarge(needed);
+            Resize(size);
         }
         catch (OutOfMemoryException)
         {
@@ -211,10 +224,23 @@ public sealed class ReplyBuffer
 
     private int SizeFor(long needed) => (int)Math.Min(Math.Max(_bytes.Length * 2L, needed), Array.MaxLength);
 
-    private void Enlarge(long needed)
+    // Each doubling leaves an array on the heap, so a long reply that is known to need several skips them.
+    private int? MeasuredSizeFor(long needed, bool isDirect)
     {
-        // Earlier replies of the batch stand before this one: at most the output bound and one more reply.
-        var size = SizeFor(needed);
+        var (leastBytes, doubled) = (ReplyStart + _measured.Bytes, (long)SizeFor(needed));
+        if (_measured.ReplyStart != ReplyStart || leastBytes <= Math.Max(doubled, MaxPooledBytes))
+            return null;
+        while (doubled < leastBytes)
+            doubled *= 2;
+        var close = (int)Math.Min(leastBytes + (_measured.Bytes / UnmeasuredPart), Array.MaxLength);
+        return Claim?.ChooseSize(close, (int)Math.Clamp(doubled, close, Array.MaxLength), isDirect);
+    }
+
+    // Earlier replies of the batch stand before this one: at most the output bound and one more reply.
+    private void Enlarge(long needed) => Resize(SizeFor(needed));
+
+    private void Resize(int size)
+    {
         var isRented = size is > RetainedBytes and <= MaxPooledBytes;
         var grown = isRented ? ArrayPool<byte>.Shared.Rent(size) : GC.AllocateUninitializedArray<byte>(size);
         Written.CopyTo(grown);

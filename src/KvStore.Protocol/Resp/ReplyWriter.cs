@@ -74,8 +74,9 @@ public sealed partial class ReplyWriter
     internal int MaxBytes => _buffer.MaxReplyBytes;
 
     /// <summary>Refuses the current reply if this size, counted from its start, exceeds the limit.</summary>
+    /// <remarks>The size is a lower bound, so the buffer may grow to it at once.</remarks>
     /// <exception cref="ReplyTooLongException">It does.</exception>
-    public void ThrowIfTooLong(long bytes) => _buffer.ThrowIfTooLong(bytes);
+    public void ThrowIfTooLong(long bytes) => _buffer.Expect(bytes);
 
     /// <summary>Begins the reply to a command, in its format.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

@@ -103,6 +103,7 @@ public sealed class CommandParts
         {
             (field = value).AddGauge(() => Waiters.Bytes + Tracking.Table.Bytes + Connections.Stages.Bytes);
             value.RoomBytes = () => Views.Replica.Writes.Account.RoomBytes;
+            value.HasColdValues = () => Views.Replica.Data.StoredBytes > Views.Replica.Data.MemoryBytes;
             value.LongestRequestBytes = () => Views.Replica.Writes.Account.LongestRequestBytes;
         }
     } = new();

@@ -18,12 +18,19 @@ public sealed class MemoryBudget
     /// <summary>A reply that is sent to another node is copied this often.</summary>
     private const int Copies = 3;
 
+    /// <summary>A query leaves about as much garbage as it keeps.</summary>
+    private const int CopiesOfQuery = 2;
+
+    /// <summary>A larger heap is collected in the background, because the pause would be long.</summary>
+    private const long SmallHeapBytes = 64 << 20;
+
     /// <summary>Light clients and peers wait this long for each burst.</summary>
     private const long BurstMs = 20;
 
     private readonly List<Func<long>> _gauges = [];
     private readonly long _heapLimitBytes;
     private long _pushBytes;
+    private long _garbageBytes;
     private long _sampledBytes;
     private long _burstBeganMs;
 
@@ -87,6 +94,12 @@ public sealed class MemoryBudget
     /// <summary>Returns the memory that the node has for the running command. Used on the store's turn.</summary>
     internal Func<long> RoomBytes { get; set; } = static () => long.MaxValue;
 
+    /// <summary>Returns whether some values are only on the disk. Used on the store's turn.</summary>
+    internal Func<bool> HasColdValues { get; set; } = static () => false;
+
+    /// <summary>Returns the bytes that running search queries hold.</summary>
+    internal Func<long> QueryBytes { get; set; } = static () => 0;
+
     /// <summary>More replies, or pushes, endanger the heap. A small budget alone disconnects nobody.</summary>
     internal long DangerBytes { get; }
 
@@ -101,6 +114,9 @@ public sealed class MemoryBudget
 
     /// <summary>The memory for what a read in slices gathers, and for its reply.</summary>
     internal long ResultBytes => Math.Min(_heapLimitBytes / 2, RoomBytes());
+
+    /// <summary>The memory that the data leaves, as far as the heap may take it.</summary>
+    internal long FreeBytes => Math.Min(_heapLimitBytes, RoomBytes());
 
     internal long PushBytes => Volatile.Read(ref _pushBytes);
 
@@ -150,11 +166,46 @@ public sealed class MemoryBudget
             isDirect ? (_heapLimitBytes / 2) - bytes : _heapLimitBytes - (Copies * bytes), _heapLimitBytes / 4);
 
     /// <summary>The part of <see cref="ResultBytes"/> that the other connections leave.</summary>
-    internal long ResultBytesBeside(long ownBytes) => ResultBytes - (ConnectionBytes - ownBytes + LinkBytes());
+    internal long ResultBytesBeside(long ownBytes) => ResultBytes - BytesBeside(ownBytes);
+
+    internal void AddGarbage(long bytes) => Interlocked.Add(ref _garbageBytes, bytes);
+
+    /// <summary>
+    /// Whether the other connections leave room for a long reply. If the buffers of earlier ones are in its way, it
+    /// frees them: the collector cannot see the data, so it would wait until the node is killed.
+    /// </summary>
+    internal bool TryMakeRoom(long bytes, long ownBytes)
+    {
+        var spareBytes = FreeBytes - BytesBeside(ownBytes) - bytes;
+        if (spareBytes < 0)
+            return false;
+        if (Volatile.Read(ref _garbageBytes) > spareBytes)
+            Collect();
+        return true;
+    }
+
+    /// <summary>The memory for what all search queries keep. The data always leaves its minimum free.</summary>
+    /// <param name="heldBytes">The indexes and cursors, which are on the heap.</param>
+    internal long RoomForQueries(long heldBytes) =>
+        Math.Max((FreeBytes - ConnectionBytes - LinkBytes() - heldBytes) / CopiesOfQuery, _heapLimitBytes / 8);
 
     private static void GrantAll(Credit credit)
     {
         while (credit.TryGrant())
             continue;
     }
+
+    private void Collect()
+    {
+        Volatile.Write(ref _garbageBytes, 0);
+        // The pause depends on the small objects, such as those of search indexes.
+        var oldest = GC.GetGCMemoryInfo().GenerationInfo[GC.MaxGeneration];
+        if (oldest.SizeAfterBytes - oldest.FragmentationAfterBytes <= SmallHeapBytes)
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+        else
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
+    }
+
+    private long BytesBeside(long ownBytes) =>
+        ConnectionBytes + LinkBytes() + (CopiesOfQuery * QueryBytes()) - ownBytes;
 }

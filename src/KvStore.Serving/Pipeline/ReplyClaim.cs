@@ -67,7 +67,41 @@ public sealed class ReplyClaim(MemoryBudget budget, CommandBatch batch, ClientSe
     }
 
     /// <inheritdoc/>
-    public void OnResized(int sizeBytes) => Hold(ref _outputBytes, sizeBytes);
+    public int? ChooseSize(int leastBytes, int ampleBytes, bool isDirect)
+    {
+        if (session.Remote is not null || !IsPlainRead() || leastBytes <= LargeValueBytes)
+            return null;
+        var ownBytes = Bytes + _claim.GrantedBytes;
+        // The ample size is better, because some measures are far too low.
+        foreach (var sizeBytes in (ReadOnlySpan<int>)[ampleBytes, leastBytes])
+        {
+            if (!budget.TryMakeRoom(NeededFor(sizeBytes), ownBytes))
+                continue;
+            // Otherwise the next long reply would get its turn at once, and find no room.
+            if (sizeBytes > budget.Replies.LimitBytes && !MustQueue())
+                budget.Replies.TryOverdraw(_claim);
+            return sizeBytes;
+        }
+        // A reply that could also grow step by step is bounded by the credit, so it queues and is never refused.
+        if (NeededToGrow(ampleBytes, fromBytes: ampleBytes / 2) <= budget.RoomBytes())
+            return ampleBytes;
+        // With its turn it would be granted again at once, while the others could not send.
+        var waitingHelps = !HasTurn && NeededFor(leastBytes) <= budget.FreeBytes;
+        throw new ReplyTooLongException
+        {
+            LackingBytes = leastBytes, CanWait = waitingHelps && isDirect && IsRepeatable(),
+        };
+
+        // The cold values that it reads become garbage.
+        long NeededFor(long sizeBytes) => NeededToGrow((budget.HasColdValues() ? 2 : 1) * sizeBytes, _outputBytes);
+    }
+
+    /// <inheritdoc/>
+    public void OnResized(int sizeBytes)
+    {
+        DropOutput();
+        Hold(ref _outputBytes, sizeBytes);
+    }
 
     /// <summary>Ends any wait, because nobody is left to take the reply. Any thread.</summary>
     public void Abandon() => _isAbandoned = true;
@@ -75,6 +109,7 @@ public sealed class ReplyClaim(MemoryBudget budget, CommandBatch batch, ClientSe
     /// <summary>Gives everything back, once neither the connection nor the store uses the batch.</summary>
     public void Release()
     {
+        DropOutput();
         (_outputBytes, _relayedBytes, _slicedBytes) = (0, 0, 0);
         _claim.Release();
     }
@@ -161,10 +196,12 @@ public sealed class ReplyClaim(MemoryBudget budget, CommandBatch batch, ClientSe
         Hold(ref _slicedBytes, _reservedBytes = 0);
     }
 
+    // Its earlier buffers and cold values are still on the heap.
+    private static long NeededToGrow(long sizeBytes, long fromBytes) => sizeBytes + (3 * fromBytes);
+
     private void AdmitLocal(int sizeBytes, int valueBytes, bool isDirect, bool canWait)
     {
-        // Its earlier buffers and cold values are still on the heap.
-        RequireRoomAlone(sizeBytes, neededBytes: sizeBytes + (3 * _outputBytes));
+        RequireRoomAlone(sizeBytes, NeededToGrow(sizeBytes, _outputBytes));
         if (!IsPlainRead())
             _long = (Running, sizeBytes);
         if (!canWait)
@@ -190,6 +227,13 @@ public sealed class ReplyClaim(MemoryBudget budget, CommandBatch batch, ClientSe
     {
         if (valueBytes > LargeValueBytes && !budget.FitsHeap(sizeBytes, Bytes, isDirect))
             throw new ReplyTooLongException { LackingBytes = sizeBytes, CanWait = canWait };
+    }
+
+    // A shorter buffer goes back to its pool.
+    private void DropOutput()
+    {
+        if (_outputBytes > LargeValueBytes)
+            budget.AddGarbage(_outputBytes);
     }
 
     private bool MustQueue() => !HasTurn && budget.IsShort(Bytes);
