@@ -77,9 +77,11 @@ public sealed partial class SearchService : ISearch, IDisposable
         ArgumentNullException.ThrowIfNull(parts);
         var replica = parts.Views.Replica;
         (_parts, _catalog, _runs) = (parts, new(replica), new(host, parts.Views.Time));
-        _cursors = new(parts.Views.Time, replica.Incarnation.GetHashCode(), _catalog.Has, QueryMemory.CursorsBytes);
+        _cursors = new(parts.Views.Time, replica.Incarnation.GetHashCode(), _catalog.Has, QueryMemory.FixedBytes);
         parts.Memory.AddGauge(() => _cursors.Bytes);
+        parts.Memory.QueryBytes = () => _runs.Memory.UsedBytes;
         _indexes = new(_catalog, parts.Views, host);
+        MeasureRoom();
         var served = replica.Groups.Served;
         replica.Groups.MapChanged += (_, _) =>
         {
@@ -157,6 +159,7 @@ public sealed partial class SearchService : ISearch, IDisposable
     {
         _indexes.Tick();
         _cursors.Tick();
+        MeasureRoom();
         RunTurn();
     }
 
@@ -183,4 +186,7 @@ public sealed partial class SearchService : ISearch, IDisposable
         context.Reply.Rollback();
         context.Reply.Error(error.Message);
     }
+
+    private void MeasureRoom() =>
+        _runs.Memory.LimitBytes = _parts.Memory.RoomForQueries(heldBytes: _indexes.Figures.Bytes + _cursors.Bytes);
 }

@@ -7,6 +7,11 @@ internal sealed class Allowance(Budget budget, long maxBytes, long usedBytes = 0
 {
     private const int BytesPerStep = 32;
 
+    /// <summary>It tells the node of its growth in steps of this size, because that takes a lock.</summary>
+    private const int UnreportedBytes = 64 * 1024;
+
+    private long _reportedBytes = usedBytes;
+
     public Allowance(Budget budget)
         : this(budget, QueryMemory.ValuesBytes)
     {
@@ -30,6 +35,10 @@ internal sealed class Allowance(Budget budget, long maxBytes, long usedBytes = 0
         if (Bytes > maxBytes)
             throw new SearchException($"ERR the aggregation needs more than {maxBytes >> 20} MiB; narrow the query");
         Spend(1 + (bytes / BytesPerStep));
+        if (Bytes - _reportedBytes <= UnreportedBytes)
+            return;
+        budget.Memory?.Add(Bytes - _reportedBytes);
+        _reportedBytes = Bytes;
     }
 
     public void Free(long bytes) => Bytes -= bytes;

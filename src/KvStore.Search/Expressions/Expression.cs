@@ -40,7 +40,7 @@ internal sealed class Expression
         var own = new Budget(MaxSteps);
         try
         {
-            return _formula(row, new Allowance(own)).IsTrue;
+            return _formula(row, new Allowance(own, QueryMemory.FixedBytes)).IsTrue;
         }
         catch (Exception error) when (error is SearchException or TimeoutException)
         {

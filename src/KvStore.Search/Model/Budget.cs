@@ -12,6 +12,9 @@ internal sealed class Budget(long maxSteps = long.MaxValue, Func<bool>? isTimeUp
 
     private long _nextCheck = Math.Min(maxSteps, StepsPerCheck);
 
+    /// <summary>Counts the memory of its computations; null if the work is no query's.</summary>
+    public QueryMemory.Share? Memory { get; init; }
+
     public long Steps { get; private set; }
 
     /// <summary>Counts work. Work that cannot be interrupted is counted before it is done.</summary>

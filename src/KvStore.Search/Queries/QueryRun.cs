@@ -26,6 +26,7 @@ internal sealed class QueryRun(QueryRuns all, ClientSession session, long began,
     private const int MaxMsWhenGone = 10_000;
 
     private readonly Signal _progress = new("query");
+    private readonly QueryMemory.Share _memory = new(all.Memory);
     private IEnumerator<Until>? _steps;
 
     // Jobs read it, to stop early.
@@ -60,10 +61,10 @@ internal sealed class QueryRun(QueryRuns all, ClientSession session, long began,
     public Func<string>? Delay { get; set; }
 
     /// <summary>The memory that its results take.</summary>
-    public long Bytes { get; private set; }
+    public long Bytes => _memory.Bytes;
 
     /// <summary>The memory that other queries leave for its results.</summary>
-    public long MaxBytes => all.BytesLeftFor(this);
+    public long MaxBytes => _memory.MaxBytes;
 
     public long TimeoutMs => timeoutMs;
 
@@ -112,6 +113,7 @@ internal sealed class QueryRun(QueryRuns all, ClientSession session, long began,
             : error;
         _steps?.Dispose();
         (_steps, _isOver) = (null, true);
+        _memory.Close();
         _progress.Raise();
     }
 
@@ -129,14 +131,14 @@ internal sealed class QueryRun(QueryRuns all, ClientSession session, long began,
     }
 
     /// <summary>A budget that ends with its time.</summary>
-    public Budget NewBudget() => new(isTimeUp: () => IsTimeUp);
+    public Budget NewBudget() => new(isTimeUp: () => IsTimeUp) { Memory = _memory };
 
     /// <summary>Does cheap work at once. Work that turns out longer begins again on another thread.</summary>
     /// <param name="work">The work.</param>
     /// <param name="isAbandoned">Ends the budget on the other thread early.</param>
     public Job Compute(Action<Budget> work, Func<bool>? isAbandoned = null)
     {
-        var attempt = new Job(() => work(MayWait ? new Budget(StepsPerSlice) : NewBudget()));
+        var attempt = new Job(() => work(MayWait ? new(StepsPerSlice) { Memory = _memory } : NewBudget()));
         attempt.Run();
         return MayWait && attempt.Error is TimeoutException ? Offload(work, isAbandoned) : attempt;
     }
@@ -169,22 +171,15 @@ internal sealed class QueryRun(QueryRuns all, ClientSession session, long began,
     public Until NextTurn() => MayWait ? all.NextTurn() : static () => true;
 
     /// <summary>Counts memory that it keeps.</summary>
-    public void Keep(long bytes)
-    {
-        Bytes += bytes;
-        if (Bytes > all.MaxBytesOf(this))
-        {
-            throw new SearchException(
-                $"ERR the results of running queries exceed {QueryMemory.RowsBytes} bytes; load fewer values");
-        }
-    }
+    public void Keep(long bytes) => _memory.Add(bytes);
 
-    /// <summary>Counts all other memory as freed.</summary>
-    public void KeepOnly(long bytes) => Keep(bytes - Bytes);
+    /// <summary>Counts all other memory as freed, that of its computations included.</summary>
+    public void KeepOnly(long bytes) => Keep(bytes - _memory.Bytes);
 
     private Job Offload(Action<Budget> work, Func<bool>? isAbandoned)
     {
-        var job = new Job(() => work(MustStop() ? throw new TimeoutException() : new(isTimeUp: MustStop)));
+        var budget = new Budget(isTimeUp: MustStop) { Memory = _memory };
+        var job = new Job(() => work(MustStop() ? throw new TimeoutException() : budget));
         all.Host.Offload(job.Run, isIndexing: false);
         return job;
 

@@ -6,9 +6,6 @@ namespace KvStore.Search.Queries;
 /// <summary>The queries that wait for a later turn: at most one for each connection.</summary>
 internal sealed class QueryRuns(ISearchHost host, TimeProvider time)
 {
-    /// <summary>Each query may keep this much in any case, so that a large one does not fail the small ones.</summary>
-    private const long FreeBytes = 256 * 1024;
-
     /// <summary>No further query is resumed in a turn that has taken this long.</summary>
     private static readonly TimeSpan LongestTurn = TimeSpan.FromMilliseconds(5);
 
@@ -25,12 +22,9 @@ internal sealed class QueryRuns(ISearchHost host, TimeProvider time)
 
     public TimeProvider Time => time;
 
+    public QueryMemory Memory { get; } = new();
+
     public void Add(QueryRun run) => _waiting.Enqueue(run);
-
-    public long MaxBytesOf(QueryRun running) => running.Bytes <= FreeBytes ? FreeBytes : BytesLeftFor(running);
-
-    public long BytesLeftFor(QueryRun running) =>
-        QueryMemory.RowsBytes - _waiting.Sum(run => run == running || run.IsOver ? 0 : run.Bytes);
 
     public Until NextTurn()
     {

@@ -5,6 +5,7 @@ using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Core.TestKit;
 using KvStore.Core.Tests.Sharding;
+using KvStore.Serving.Pipeline;
 using KvStore.Serving.Views;
 
 namespace KvStore.Commands.Tests.Routing;
@@ -63,14 +64,16 @@ internal sealed class TestGroups : IDisposable
     public static TestGroups OfDefaultGroup(ReplicaSettings? settings, params string[] names) =>
         OfDefaultGroup(names, settings, scripts: null);
 
-    public static TestGroups OfDefaultGroup(string[] names, ReplicaSettings? settings, Func<IScripts>? scripts)
+    public static TestGroups OfDefaultGroup(
+        string[] names, ReplicaSettings? settings, Func<IScripts>? scripts, MemoryBudget? memory = null)
     {
         var groups = new TestGroups(groups: 0, isBalanced: false, settings: settings);
         foreach (var name in names)
         {
             var replica = groups.Cluster.Start(name, SlotMap.DefaultGroup);
             groups.Net.Run(1_500);
-            groups._hosts.Add(replica, new(new TestStore(scripts: scripts?.Invoke(), replica: replica), groups.Net));
+            var store = new TestStore(scripts: scripts?.Invoke(), replica: replica, memory: memory);
+            groups._hosts.Add(replica, new(store, groups.Net));
         }
         return groups;
     }
