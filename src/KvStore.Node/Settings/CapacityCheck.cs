@@ -40,10 +40,11 @@ public static class CapacityCheck
             var existing = folder;
             while (existing is { Exists: false, Parent: { } parent })
                 existing = parent;
-            var files = RecordFiles(folder);
-            var history = RecordFiles(new(Path.Combine(path, LogFormat.HistoryFolder)));
+            var files = OwnFiles(folder);
+            var history = OwnFiles(new(Path.Combine(path, LogFormat.HistoryFolder)));
             var ownBytes = files.Concat(history).Sum(static file => file.Length);
-            return new(new DriveInfo(existing.FullName).AvailableFreeSpace + ownBytes, files.Sum(WrittenBytes));
+            var recordBytes = files.Where(static file => LogFormat.HasRecords(file.Name)).Sum(WrittenBytes);
+            return new(new DriveInfo(existing.FullName).AvailableFreeSpace + ownBytes, recordBytes);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
         {
@@ -51,8 +52,11 @@ public static class CapacityCheck
         }
     }
 
-    private static FileInfo[] RecordFiles(DirectoryInfo folder) =>
-        folder.Exists ? [.. folder.EnumerateFiles().Where(static file => LogFormat.HasRecords(file.Name))] : [];
+    private static FileInfo[] OwnFiles(DirectoryInfo folder) =>
+        folder.Exists ? [.. folder.EnumerateFiles().Where(static file => IsOwn(file.Name))] : [];
+
+    private static bool IsOwn(string name) =>
+        LogFormat.HasRecords(name) || LogFormat.TryUnfinishedSnapshot(name, out _);
 
     // A segment is created at its full size. A binary search finds about where its unused, zeroed end begins.
     private static long WrittenBytes(FileInfo file)
