@@ -152,6 +152,21 @@ public sealed class UpgradeTests : FixtureSpec
         replica.Data.Live.TryGet("uncopied"u8, out _).ShouldBeTrue();
     }
 
+    [Fact]
+    public async Task A_folder_with_the_rooms_of_its_peers_knows_the_smallest()
+    {
+        using var disk = new FileDisk(Path.Combine(await ExtractAsync("protocol20-rooms"), "data", "n1"));
+        var id = FolderIdentity.Find(disk.Folder)!.Replica;
+        using var replica = new Replica(new() { Name = "n1", Durable = true }, new(1), hashSeed: 1, member: "", id);
+        using var recovery = new Recovery(disk, id);
+
+        recovery.Step(int.MaxValue, new ReplicaSink(replica)).ShouldBeTrue();
+
+        var rooms = replica.Persistence.BeginSnapshot().OfType<RoomsItem>().ShouldHaveSingleItem().Peers;
+        rooms.Single(static room => room.Node == "n3").MemoryBytes.ShouldBe(128 << 20);
+        replica.Data.Live.TryGet("kept"u8, out _).ShouldBeTrue();
+    }
+
     [Theory]
     [InlineData("protocol17-history")]
     [InlineData("protocol17-flushdb")]
