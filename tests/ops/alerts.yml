@@ -68,7 +68,7 @@ tests:
         eval_time: 3m
         exp_alerts:
           - exp_labels: {severity: critical, instance: n1}
-            exp_annotations: {summary: "The disk of n1 is full, hangs, or is much slower than its peers'."}
+            exp_annotations: {summary: "The disk of n1 lacks room, hangs, or is much slower than its peers'."}
 
   - name: KvStorePeerLagging names the node that several peers find lagging
     input_series:

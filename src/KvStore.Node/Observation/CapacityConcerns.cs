@@ -11,6 +11,9 @@ internal static class CapacityConcerns
         var (upkeep, limitBytes) = (status.Upkeep, status.Data.LimitBytes);
         if (MachineMemory.Check(limitBytes, upkeep.MachineMemoryBytes) is { } excess)
             yield return excess;
+        // A load that does not fit has a concern of its own.
+        if (status.Shortage is not null)
+            yield break;
         if (upkeep.Capacity.IsNear)
         {
             yield return OfUse(upkeep.Capacity) with { Remedy = RemedyFor(status) };
