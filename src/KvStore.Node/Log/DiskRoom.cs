@@ -172,6 +172,7 @@ internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWr
             : null;
         replica.Writes.ObserveDisk(new(SizeBytes)
         {
+            IsTooFull = _isTooFull,
             AwaitsSnapshot = isStuck && isFreeing,
             HoldsWriters = HoldsWriters,
             Refusal = Refusal,

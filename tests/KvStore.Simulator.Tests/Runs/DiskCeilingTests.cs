@@ -226,6 +226,16 @@ public sealed class DiskCeilingTests
     }
 
     [Fact]
+    public void A_disk_that_is_full_when_it_is_first_measured_sets_no_ceiling()
+    {
+        using var stage = new FaultyDiskStage(3);
+
+        Resize(stage, stage.Followers[0], stage.Followers[0].Disk!.UsedBytes);
+
+        Fill(stage, stage.Leader, Fitting).Error.ShouldBeNull();
+    }
+
+    [Fact]
     public void A_group_whose_disks_are_all_too_full_is_emptied_through_a_follower()
     {
         using var stage = new FaultyDiskStage(3);

@@ -86,7 +86,7 @@ public sealed class Capacity
     {
         var peers = Rooms.Update(health, registry);
         Memory.Tick(peers);
-        Disk.Tick(peers, health, Rooms.NoteOwnDisk(Disk.Own.SizeBytes), hasPeers: registry.Entries.Count > 1);
+        Disk.Tick(peers, health, Rooms.NoteOwnDisk(Disk.Own), hasPeers: registry.Entries.Count > 1);
         Rooms.LogChange();
         health.Room = Memory.Reported with { DiskCeilingBytes = Disk.GivenBytes, DiskLeftBytes = Disk.LeftBytes };
     }

@@ -15,6 +15,9 @@ namespace KvStore.Core.Replication.Entries;
 /// <param name="SizeBytes">The free space and the node's own files; 0 if that is unknown.</param>
 public readonly record struct DiskSpace(long SizeBytes)
 {
+    /// <summary>True while the next snapshot does not fit.</summary>
+    public bool IsTooFull { get; init; }
+
     /// <summary>True while writes that add data should wait for a snapshot to make room.</summary>
     public bool AwaitsSnapshot { get; init; }
 

@@ -59,8 +59,16 @@ internal sealed class Rooms(ReplicaContext context)
         return rooms;
     }
 
-    /// <summary>Takes the size that other files leave of the disk, and returns the largest so far.</summary>
-    public long NoteOwnDisk(long sizeBytes) => _ownDiskBytes = Math.Max(_ownDiskBytes, sizeBytes);
+    /// <summary>Returns the largest size that other files have left of the disk; 0 while its size is unknown.</summary>
+    public long NoteOwnDisk(DiskSpace space)
+    {
+        if (space.SizeBytes == 0)
+            return 0;
+        // A disk that is found full has a fault, and nobody has chosen that size.
+        if (!space.IsTooFull)
+            _ownDiskBytes = Math.Max(_ownDiskBytes, space.SizeBytes);
+        return _ownDiskBytes;
+    }
 
     public void LogChange()
     {
