@@ -67,10 +67,17 @@ internal readonly record struct LogRecord(int Length, uint Crc, LogRecordKind Ki
     /// <summary>
     /// Fills in the head of the record in <paramref name="buffer"/>. It may be done again, for another place.
     /// </summary>
-    public static void Complete(ByteWriter buffer, long number, long offset, LogRecordKind kind, LogPosition synced)
+    /// <remarks>The payload ends with <paramref name="tail"/>, which the caller writes after the buffer.</remarks>
+    public static void Complete(
+        ByteWriter buffer,
+        long number,
+        long offset,
+        LogRecordKind kind,
+        LogPosition synced,
+        ReadOnlySpan<byte> tail = default)
     {
         var bytes = buffer.Bytes;
-        var length = bytes.Length - FrameBytes;
+        var length = bytes.Length + tail.Length - FrameBytes;
         if (length > LogFormat.MaxRecordBytes)
             throw new InvalidOperationException(
                 $"A record of {length} bytes; the largest has {LogFormat.MaxRecordBytes}.");
@@ -80,7 +87,7 @@ internal readonly record struct LogRecord(int Length, uint Crc, LogRecordKind Ki
         BinaryPrimitives.WriteInt64LittleEndian(bytes[13..], synced.Segment);
         BinaryPrimitives.WriteInt64LittleEndian(bytes[21..], synced.Offset);
         var crc = Crc32c.Add(CrcStart(number, offset, length), bytes[FrameBytes..]);
-        BinaryPrimitives.WriteUInt32LittleEndian(bytes[4..], Crc32c.End(crc));
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes[4..], Crc32c.End(Crc32c.Add(crc, tail)));
     }
 
     /// <summary>Reads a head of <see cref="HeadBytes"/> bytes; false when it is none of that place.</summary>

@@ -121,6 +121,22 @@ public sealed class SnapshotWriter : IDisposable
             WriteBlock();
     }
 
+    /// <summary>As <see cref="Append"/>, for an item that ends in bytes that are too many to copy.</summary>
+    /// <param name="head">The item up to those bytes.</param>
+    /// <param name="tail">The bytes.</param>
+    /// <returns>Where they are, since <see cref="Stored"/> is not shown them; null after a failure.</returns>
+    public (string File, long Offset)? AppendLong(ReadOnlySpan<byte> head, ReadOnlySpan<byte> tail)
+    {
+        if (_block.Length > LogRecord.HeadBytes)
+            WriteBlock();
+        if (_file is null || _isWritten)
+            return null;
+        _block.Rest(head);
+        _items++;
+        WriteBlock(tail);
+        return _file is null ? null : (UnfinishedName, _offset - tail.Length);
+    }
+
     /// <summary>Adds the last items and publishes: <see cref="IsActive"/> is false when that is done.</summary>
     /// <param name="trailer">What was true at <see cref="Begin"/>: vector, flush version, clock reservation, whether
     /// the keyspace was complete.</param>
@@ -227,21 +243,23 @@ public sealed class SnapshotWriter : IDisposable
         _disk.Submit(_publication);
     }
 
-    private void WriteBlock()
+    private void WriteBlock(ReadOnlySpan<byte> tail = default)
     {
-        if (!WriteRecord(LogRecordKind.Block))
+        if (!WriteRecord(LogRecordKind.Block, tail))
             return;
         _blocks++;
         SyncWhenDue();
     }
 
-    private bool WriteRecord(LogRecordKind kind)
+    private bool WriteRecord(LogRecordKind kind, ReadOnlySpan<byte> tail = default)
     {
-        LogRecord.Complete(_block, _number, _offset, kind, _log.Synced);
+        LogRecord.Complete(_block, _number, _offset, kind, _log.Synced, tail);
         try
         {
             _file!.Write(_offset, _block.Bytes);
-            if (kind == LogRecordKind.Block)
+            if (!tail.IsEmpty)
+                _file.Write(_offset + _block.Length, tail);
+            else if (kind == LogRecordKind.Block)
                 Stored?.Invoke(UnfinishedName, _offset + LogRecord.HeadBytes, _block.Memory[LogRecord.HeadBytes..]);
         }
         catch (IOException error)
@@ -249,8 +267,8 @@ public sealed class SnapshotWriter : IDisposable
             Fail(error);
             return false;
         }
-        _offset += _block.Length;
-        _unsynced += _block.Length;
+        _offset += _block.Length + tail.Length;
+        _unsynced += _block.Length + tail.Length;
         LogRecord.Begin(_block);
         return true;
     }

@@ -2,6 +2,8 @@ using KvStore.Core.Flow;
 using KvStore.Core.Log;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.LogItems;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Persisting;
 using KvStore.Core.Storage.Cold;
 using KvStore.Node.Reporting;
 using KvStore.Serving.Views.Statistics;
@@ -26,7 +28,7 @@ internal sealed class Snapshotter(
     Replica replica,
     OperatorLog operatorLog,
     TimeProvider time,
-    ITimerScheduler timers)
+    ITimerScheduler timers) : ISnapshotSpill
 {
     /// <summary>A chunk takes well under a millisecond, so that no client notices it.</summary>
     private const int ChunkBytes = 256 * 1024;
@@ -150,6 +152,29 @@ internal sealed class Snapshotter(
         return true;
     }
 
+    // The disk is not slow for the time that a large value takes to be copied and written.
+    public void Append(EntriesItem entries)
+    {
+        Calls?.Begin(entries.Records.Length);
+        file.Append(entries);
+        Calls?.End();
+    }
+
+    public void AppendLong(in EntryRecord record)
+    {
+        Calls?.Begin(record.Value.Length);
+        try
+        {
+            if (file.AppendLong(LogItemCodec.EncodeHead(record), record.Value) is var (name, offset))
+                replica.Cold.OnSnapshotValue(name, offset, record);
+        }
+        catch (IOException error)
+        {
+            file.Abandon(error);
+        }
+        Calls?.End();
+    }
+
     // It waits once for each chunk, so that clients' reads cannot starve it. A damaged value may come from a peer.
     private bool HasValues(RunningSnapshot running)
     {
@@ -181,7 +206,7 @@ internal sealed class Snapshotter(
         if (replica.Persistence.SnapshotReturns(ChunkBytes, file.Append))
             return;
         Calls?.End();
-        Append(replica.Persistence.SnapshotChunk(ref cursor, ChunkBytes, Append));
+        Append(replica.Persistence.SnapshotChunk(ref cursor, ChunkBytes, spill: this));
         Calls?.Begin();
         running.Cursor = cursor;
         running.Chunks++;
@@ -191,14 +216,6 @@ internal sealed class Snapshotter(
             LongestChunk = took;
         if (running.HasAllChunks)
             file.Complete(running.Claims.Concat(Markers?.Trailer ?? []));
-    }
-
-    // The disk is not slow for the time that a large value takes to be copied and written.
-    private void Append(EntriesItem entries)
-    {
-        Calls?.Begin(entries.Records.Length);
-        file.Append(entries);
-        Calls?.End();
     }
 
     private void EndIfDone()

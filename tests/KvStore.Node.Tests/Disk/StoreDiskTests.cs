@@ -1,6 +1,7 @@
 using System.Reflection;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
+using KvStore.Core.Storage;
 using KvStore.Node.Disk;
 using KvStore.Node.Log;
 using KvStore.Node.Reporting;
@@ -79,6 +80,44 @@ public sealed class StoreDiskTests : NodeSpec
         log.Stop(isInOrder: true);
     }
 
+    [Theory]
+    [InlineData(KeyType.None, 0)]
+    [InlineData(KeyType.Json, 0)]
+    [InlineData(KeyType.Hash, 0)]
+    [InlineData(KeyType.None, 1)]
+    [InlineData(KeyType.Json, 1)]
+    public async Task A_snapshot_does_not_copy_a_long_value(KeyType type, long valuesInMemoryBytes)
+    {
+        var settings = new ReplicaSettings { Durable = true, ValuesInMemoryBytes = valuesInMemoryBytes };
+        var name = new StorageKey(0, "long"u8, type, type == KeyType.None ? [] : "$"u8).ToArray();
+        var value = new byte[6 << 20];
+        new Random(1).NextBytes(value);
+        UInt128 digest;
+        using (var disk = new FileDisk(_folder))
+        using (var replica = new Replica(settings, new(7), 1, "member"))
+        {
+            var log = await OpenAsync(disk, replica, new() { Fsync = FsyncPolicy.Never });
+            replica.Writes.Set(name, value);
+            for (var i = 0; i < 100; i++)
+                replica.Writes.Set([(byte)'k', (byte)i], "short"u8);
+            await RunUntilAsync(log, replica, () => valuesInMemoryBytes == 0 || replica.Cold.IsInUse);
+
+            var allocatedBytes = await TakeSnapshotAsync(log, replica);
+            // The second reads a cold value from the first.
+            await TakeSnapshotAsync(log, replica);
+
+            allocatedBytes.ShouldBeLessThan(replica.Cold.Bytes + (value.Length / 2));
+            digest = replica.Data.Digest();
+            log.Stop(isInOrder: true);
+        }
+
+        using var folder = new FileDisk(_folder);
+        using var restarted = new Replica(settings, new(8), 1, "member", replicaId: new(7));
+        var reopened = await OpenAsync(folder, restarted, new());
+        (restarted.Data.Count, restarted.Data.Digest()).ShouldBe((101, digest));
+        reopened.Stop(isInOrder: true);
+    }
+
     [Fact]
     public async Task The_log_line_of_a_failed_command_leaves_out_the_message_of_the_exception()
     {
@@ -111,6 +150,25 @@ public sealed class StoreDiskTests : NodeSpec
         replica.Persistence.ExtendClockReservation();
         await RunUntilAsync(log, replica, () => replica.Persistence.MayStamp);
         return log;
+    }
+
+    // Returns the bytes that its steps have allocated.
+    private async Task<long> TakeSnapshotAsync(IStoreLog log, Replica replica)
+    {
+        var allocatedBytes = 0L;
+        log.StartSnapshot().ShouldBeNull();
+        await RunUntilAsync(log, replica, () =>
+        {
+            log.SnapshotIfDue();
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            // No message comes between two steps that need no disk.
+            for (var step = 0; step < 10; step++)
+                log.Receive(SnapshotStep.Instance);
+            allocatedBytes += GC.GetAllocatedBytesForCurrentThread() - before;
+            return !log.IsSnapshotting;
+        });
+        log.SnapshotError.ShouldBeNull();
+        return allocatedBytes;
     }
 
     private async Task RunUntilAsync(IStoreLog log, Replica replica, Func<bool> isDone)

@@ -10,11 +10,12 @@ namespace KvStore.Core.Replication.LogItems;
 public static class LogItemCodec
 {
     internal const byte TimeTag = 33;
+    private const byte EntriesTag = 2;
 
     // The keys are those of folders that exist: a kind that is no longer written keeps its own.
     private static readonly FormatTable<LogItem> Formats = new(
         new ByteFormat<LogItem, MutationsItem>(1, Write, ReadMutations),
-        new ByteFormat<LogItem, EntriesItem>(2, Write, ReadEntries),
+        new ByteFormat<LogItem, EntriesItem>(EntriesTag, Write, ReadEntries),
         new ByteFormat<LogItem, FlushVersionItem>(
             3,
             static (to, item) => to.Version(item.Version),
@@ -75,6 +76,18 @@ public static class LogItemCodec
         var format = Formats.Of(item);
         to.Byte(format.Key);
         format.Write(to, item);
+    }
+
+    /// <summary>The bytes of an <see cref="EntriesItem"/> of one record, up to that record's value.</summary>
+    public static ReadOnlySpan<byte> EncodeHead(scoped in EntryRecord record)
+    {
+        var head = record.EncodeHead(IncarnationId.None);
+        var to = new ByteWriter(sizeof(byte) + (2 * sizeof(int)) + head.Length);
+        to.Byte(EntriesTag);
+        to.Int32(1);
+        to.Int32(head.Length + record.Value.Length);
+        to.Rest(head);
+        return to.Bytes;
     }
 
     /// <summary>

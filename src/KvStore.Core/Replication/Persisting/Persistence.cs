@@ -217,7 +217,7 @@ public sealed class Persistence
     /// <param name="maxBytes">The approximate size; one record may exceed it.</param>
     /// <param name="spill">Writes at once the entries that would make the chunk too long.</param>
     /// <exception cref="IOException">A cold value can't be read, so the snapshot must fail.</exception>
-    public EntriesItem SnapshotChunk(ref ulong cursor, int maxBytes, Action<EntriesItem>? spill = null) =>
+    public EntriesItem SnapshotChunk(ref ulong cursor, int maxBytes, ISnapshotSpill? spill = null) =>
         _snapshot.Next(ref cursor, maxBytes, spill);
 
     /// <summary>Ends a snapshot. A failed one must be ended too, or it blocks tombstone collection for ever.</summary>

@@ -31,6 +31,9 @@ internal sealed class ReplicaSnapshot(
     /// <summary>A step cannot end within a bucket, whose values together might exceed a record.</summary>
     private const int LargeChunkBytes = 4 << 20;
 
+    /// <summary>A longer value goes from the keyspace to the file. A full node has no memory for its copies.</summary>
+    private const int LongValueBytes = 1 << 20;
+
     private byte[] _chunk = [];
     private long _number;
     private IEnumerator<LogItem>? _coldReturns;
@@ -119,7 +122,7 @@ internal sealed class ReplicaSnapshot(
     }
 
     /// <inheritdoc cref="Persistence.SnapshotChunk"/>
-    public EntriesItem Next(ref ulong cursor, int maxBytes, Action<EntriesItem>? spill)
+    public EntriesItem Next(ref ulong cursor, int maxBytes, ISnapshotSpill? spill)
     {
         var writer = new ChunkWriter(this, spill);
         // The log that has them may not be synced when the snapshot is.
@@ -162,7 +165,7 @@ internal sealed class ReplicaSnapshot(
             writer.Visit(name, document);
     }
 
-    private struct ChunkWriter(ReplicaSnapshot snapshot, Action<EntriesItem>? spill) : IEntryVisitor
+    private struct ChunkWriter(ReplicaSnapshot snapshot, ISnapshotSpill? spill) : IEntryVisitor
     {
         public int Length { get; private set; }
 
@@ -177,14 +180,19 @@ internal sealed class ReplicaSnapshot(
             if (snapshot.IsStray(key))
                 return;
             if (Length > LargeChunkBytes && spill is not null)
-            {
-                spill(Item);
-                (Length, Count, HasSpilled) = (0, 0, true);
-            }
+                Spill(spill);
             var record = EntryRecord.Of(key, snapshot.Kept.Unexpired(key, entry));
-            Length += record.Write(
-                snapshot.Room(Length, EntryRecord.MaxSize(key.Length, record.Value.Length)), IncarnationId.None);
-            Count++;
+            if (record.Value.Length > LongValueBytes && spill is not null)
+            {
+                Spill(spill);
+                spill.AppendLong(record);
+            }
+            else
+            {
+                Length += record.Write(
+                    snapshot.Room(Length, EntryRecord.MaxSize(key.Length, record.Value.Length)), IncarnationId.None);
+                Count++;
+            }
             snapshot.RepeatIfPatched(key, ref this);
         }
 
@@ -192,6 +200,12 @@ internal sealed class ReplicaSnapshot(
         {
             item.Records.Span.CopyTo(snapshot.Room(Length, item.Records.Length));
             (Length, Count) = (Length + item.Records.Length, Count + item.Count);
+        }
+
+        private void Spill(ISnapshotSpill to)
+        {
+            to.Append(Item);
+            (Length, Count, HasSpilled) = (0, 0, true);
         }
     }
 

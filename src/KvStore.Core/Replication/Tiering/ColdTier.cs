@@ -150,6 +150,11 @@ public sealed unsafe class ColdTier
         _placement?.Place(file, offset, items);
     }
 
+    /// <summary>Takes a long value that the snapshot has written at an offset, and that no block has shown.</summary>
+    /// <exception cref="IOException">The snapshot must fail.</exception>
+    public void OnSnapshotValue(string file, long offset, in EntryRecord record) =>
+        _placement?.PlaceValue(file, offset, record);
+
     /// <summary>Reports the end of a snapshot.</summary>
     /// <param name="firstSegment">The first segment that it needs; null if it was not published.</param>
     public void OnSnapshotEnded(long? firstSegment)

@@ -21,6 +21,13 @@ internal sealed class ValuePlacement(Keyspace keyspace, ValueFiles files, Reside
         }
     }
 
+    /// <summary>The same for one entry, whose value is at an offset.</summary>
+    public void PlaceValue(string file, long offset, in EntryRecord record)
+    {
+        if (ColdEntries.MayBeCold(StorageKey.Parse(record.Key).Collection))
+            Place(new Block(file, offset, record.Value), record.Key, record.Entry);
+    }
+
     private void Place(scoped in Block block, ReadOnlySpan<byte> records, IncarnationId origin)
     {
         while (!records.IsEmpty)

@@ -168,6 +168,17 @@ public readonly ref struct EntryRecord
         return destination.Length - rest.Length;
     }
 
+    /// <summary>The bytes that <see cref="Write"/> puts before the value, for a record that has one.</summary>
+    internal ReadOnlySpan<byte> EncodeHead(IncarnationId origin)
+    {
+        var head = new byte[MaxSize(Key.Length, valueLength: 0)];
+        var withoutValue = new EntryRecord(Kind, Version, Replaced, ExpiresAtMs, Key, value: []);
+        // Its last byte is the length of the empty value.
+        var rest = head.AsSpan(withoutValue.Write(head, origin) - 1);
+        Varint.Write(ref rest, (uint)Value.Length);
+        return head.AsSpan(..^rest.Length);
+    }
+
     /// <summary>Reads one record off the front of <paramref name="source"/>; the result points into it.</summary>
     /// <exception cref="FormatException">The bytes are not a record.</exception>
     [MethodImpl(MethodImplOptions.NoInlining)]
