@@ -113,9 +113,16 @@ internal sealed class SyncDonor(
         // The receiver goes on with the list where that ended, however far the last step went.
         writer.Close(more: false, IsBehind(request, cursor) ? request.Until : cursor);
         context.Counters.ChunksSent++;
-        // One large value must not be kept room for.
-        if (_buffer.Length > 2 * context.Settings.MessageBytes)
-            _buffer = [];
+    }
+
+    // A buffer that has grown for a large value is given away, so that the value is copied only once.
+    private ReadOnlyMemory<byte> TakeRecords(int length)
+    {
+        var records = _buffer.AsMemory(0, length);
+        if (_buffer.Length <= 2 * context.Settings.MessageBytes)
+            return records.ToArray();
+        _buffer = [];
+        return records;
     }
 
     private ulong Walk(TransferRequest request, ulong cursor, ref TransferChunkWriter writer)
@@ -225,7 +232,7 @@ internal sealed class SyncDonor(
                 donor.Contents.Keyspace.FlushVersion,
                 vector,
                 _count,
-                donor._buffer.AsSpan(0, _length).ToArray())
+                donor.TakeRecords(_length))
             {
                 Step = request.Step,
                 Collected = donor.Watermark.Collected,

@@ -71,14 +71,7 @@ internal static unsafe class DocumentPage
     {
         page->BaseClock = entry.Version.Clock;
         page->BaseIndex = codec.Incarnations.IndexOf(entry.Version.Incarnation);
-        var fields = codec.Encode(
-            page->View, OpenDocument.Member, new(entry.Version, EntryKind.Value, entry.ExpiresAtMs, []), 0)[1..];
-        var size = (ulong)(fields.Length + valueBytes);
-        var head = new byte[Varint.SizeOf(size) + fields.Length];
-        var rest = head.AsSpan();
-        Varint.Write(ref rest, size);
-        fields.CopyTo(rest);
-        return head;
+        return codec.EncodeHead(page->View, OpenDocument.Member, entry, valueBytes);
     }
 
     private static void Rewrite(Arena arena, EntryPlace place, Patch patch)

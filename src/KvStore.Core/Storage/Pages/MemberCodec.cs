@@ -171,6 +171,20 @@ internal sealed unsafe class MemberCodec(IncarnationIds incarnations)
         }
     }
 
+    /// <summary>The bytes of a member before its value, which has this length and is not packed.</summary>
+    public byte[] EncodeHead(
+        scoped in PageView page, scoped ReadOnlySpan<byte> name, scoped in EntryView entry, int valueBytes)
+    {
+        var fields = Encode(page, name, new(entry.Version, EntryKind.Value, entry.ExpiresAtMs, []), sequence: 0);
+        Varint.TryRead(ref fields, out _);
+        var size = (ulong)(fields.Length + valueBytes);
+        var head = new byte[Varint.SizeOf(size) + fields.Length];
+        var rest = head.AsSpan();
+        Varint.Write(ref rest, size);
+        fields.CopyTo(rest);
+        return head;
+    }
+
     /// <summary>As <see cref="Encode"/>, for a <see cref="WriteDeletion"/>.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     public ReadOnlySpan<byte> EncodeDeletion(scoped in PageView page, byte* member, int nameBytes, VersionStamp version)

@@ -75,16 +75,30 @@ internal sealed unsafe class PageStore(Arena arena)
     }
 
     /// <summary>Gives a page other members. The caller frees its old bytes, and keeps its checksum.</summary>
-    public void Fill(PageTree* tree, Page* page, ReadOnlySpan<byte> members, int count, int live)
+    /// <remarks>The last member ends with <paramref name="tail"/>.</remarks>
+    public void Fill(
+        PageTree* tree, Page* page, ReadOnlySpan<byte> members, int count, int live, ReadOnlySpan<byte> tail = default)
     {
-        var capacity = members.IsEmpty ? 0 : Arena.Capacity(members.Length);
+        var length = members.Length + tail.Length;
+        var capacity = members.IsEmpty ? 0 : Arena.Capacity(length);
         tree->Recent = null;
         tree->Bytes += capacity - page->Capacity;
         tree->AddLive(page, live - page->Live);
         page->Bytes = members.IsEmpty ? null : arena.Allocate(capacity);
         members.CopyTo(new Span<byte>(page->Bytes, members.Length));
-        (page->Length, page->Capacity, page->Count) = (members.Length, capacity, (short)count);
+        tail.CopyTo(new Span<byte>(page->Bytes + members.Length, tail.Length));
+        (page->Length, page->Capacity, page->Count) = (length, capacity, (short)count);
         (page->Hint, page->LiveBeforeHint, page->Headroom) = (0, 0, 0);
+    }
+
+    /// <summary>As <see cref="Fill"/>, but it frees the old bytes and updates the checksum.</summary>
+    public void Refill(
+        PageTree* tree, Page* page, ReadOnlySpan<byte> members, int count, int live, ReadOnlySpan<byte> tail = default)
+    {
+        var old = *page;
+        Fill(tree, page, members, count, live, tail);
+        page->Checksum += page->DeriveChecksum() - old.DeriveChecksum();
+        Free(old.Block, old.Capacity);
     }
 
     public void Free(byte* bytes, int capacity)

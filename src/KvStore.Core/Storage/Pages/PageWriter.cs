@@ -7,6 +7,9 @@ namespace KvStore.Core.Storage.Pages;
 /// <summary>Finds and writes the members of page trees, and splits and merges pages to keep their size.</summary>
 internal sealed unsafe class PageWriter(PageStore store, MemberCodec codec, ulong seed)
 {
+    /// <summary>A longer document skips the codec's buffer, which would be a copy on the heap.</summary>
+    private const int LongDocumentBytes = 64 * 1024;
+
     public MemberCodec Codec => codec;
 
     /// <summary>The hash by which a name is ordered. It has 32 bits, so that it fits in the cursor of a scan.</summary>
@@ -59,6 +62,11 @@ internal sealed unsafe class PageWriter(PageStore store, MemberCodec codec, ulon
     /// <param name="isNew">True unless a running walk must show it.</param>
     public void Insert(PageTree* tree, Page* page, int offset, in PageMember member, bool isNew)
     {
+        if (IsLongDocument(page, member) && page->Count == 0)
+        {
+            WriteDocument(tree, page, member);
+            return;
+        }
         var encoded = Encode(tree, page, member);
         if (isNew && page->Order != PageOrder.Hash && !page->HasRoomFor(encoded.Length)
             && (offset == page->Length || (offset == 0 && PageTree.Neighbour(page, -1) == null)))
@@ -80,6 +88,11 @@ internal sealed unsafe class PageWriter(PageStore store, MemberCodec codec, ulon
     /// <summary>Replaces a member. A tombstone stays at its offset, and a value may split the page.</summary>
     public void Replace(PageTree* tree, Page* page, int offset, in PageMember member)
     {
+        if (IsLongDocument(page, member) && page->Count == 1)
+        {
+            WriteDocument(tree, page, member);
+            return;
+        }
         store.Replace(tree, page, offset, page->View.MemberAt(offset).Length, Encode(tree, page, member));
         if (member.Entry.Kind == EntryKind.Value && page->IsOverfull)
             Split(tree, page, preferred: 0);
@@ -131,6 +144,18 @@ internal sealed unsafe class PageWriter(PageStore store, MemberCodec codec, ulon
             && member.Name is [byte.MaxValue, ..])
             store.SetTemplate(tree, page, member.Entry.Value);
         return codec.Encode(page->View, member.Name, member.Entry, member.Sequence);
+    }
+
+    private static bool IsLongDocument(Page* page, in PageMember member) =>
+        page->Type == KeyType.Json && member.Entry.Kind == EntryKind.Value
+        && member.Entry.Stored.Raw.Length > LongDocumentBytes;
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void WriteDocument(PageTree* tree, Page* page, in PageMember member)
+    {
+        var text = member.Entry.Value;
+        var head = codec.EncodeHead(page->View, member.Name, member.Entry, text.Length);
+        store.Refill(tree, page, head, count: 1, live: 1, tail: text);
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]

@@ -116,13 +116,8 @@ internal sealed unsafe class LargeSets
         new PageMember([], new(version, EntryKind.Value, 0, []), sequence: 0).PageFor(set, set->Type, order, _codec));
 
     /// <summary>Gives the members of a page other entries. The caller keeps the set's sums and scores.</summary>
-    public void Rewrite(Page* page, ReadOnlySpan<byte> members, int live)
-    {
-        var old = *page;
-        _store.Fill(&((LargeSet*)page->Owner)->Names, page, members, page->Count, live);
-        page->Checksum += page->DeriveChecksum() - old.DeriveChecksum();
-        _store.Free(old.Block, old.Capacity);
-    }
+    public void Rewrite(Page* page, ReadOnlySpan<byte> members, int live) =>
+        _store.Refill(&((LargeSet*)page->Owner)->Names, page, members, page->Count, live);
 
     /// <summary>Removes a range of ranks from the order of scores.</summary>
     public void RemoveScores(LargeSet* set, int first, int count) => _writer.RemoveRange(&set->Scores, first, count);
