@@ -21,6 +21,9 @@ internal sealed unsafe class Arena : IDisposable
     /// <summary>The largest block that lies in a slab.</summary>
     public const int MaxSmall = 4096;
 
+    /// <summary>The copies of a smaller block fit the reserve of any node.</summary>
+    private const int MinHugeBytes = 8 << 20;
+
     /// <summary>A compaction begins when one part in this many is unused, and moves no more than such a part.</summary>
     private const int SparsePart = 8;
 
@@ -35,6 +38,9 @@ internal sealed unsafe class Arena : IDisposable
     // Apart, so that they keep no chunk of the others from being freed.
     private readonly SlabPool _fixed = new();
     private readonly HashSet<nint> _bucketArrays = [];
+
+    // Ascending.
+    private readonly List<int> _hugeSizes = [];
     private LargeHeader* _large;
     private long _largeBytes;
 
@@ -53,6 +59,9 @@ internal sealed unsafe class Arena : IDisposable
 
     /// <summary>Bytes in blocks that are in use, after rounding up.</summary>
     public long UsedBytes => _movable.UsedBytes + _fixed.UsedBytes + _largeBytes;
+
+    /// <summary>The size of the largest block, which has the longest value; 0 if all are below 8 MiB.</summary>
+    public int LargestBytes => _hugeSizes is [.., var largest] ? largest : 0;
 
     /// <summary>About how many of <see cref="UsedBytes"/> are garbage that is being freed in slices.</summary>
     public long PendingBytes { get; set; }
@@ -165,6 +174,7 @@ internal sealed unsafe class Arena : IDisposable
             _large = next;
         }
         _largeBytes = 0;
+        _hugeSizes.Clear();
     }
 
     public void Dispose()
@@ -190,6 +200,11 @@ internal sealed unsafe class Arena : IDisposable
             _large->Previous = header;
         _large = header;
         _largeBytes += size;
+        if (size >= MinHugeBytes)
+        {
+            var found = _hugeSizes.BinarySearch(size);
+            _hugeSizes.Insert(found >= 0 ? found : ~found, size);
+        }
         return (byte*)(header + 1);
     }
 
@@ -204,6 +219,8 @@ internal sealed unsafe class Arena : IDisposable
             header->Next->Previous = header->Previous;
         NativeMemory.AlignedFree(header);
         _largeBytes -= size;
+        if (size >= MinHugeBytes)
+            _hugeSizes.Remove(size);
     }
 
     /// <summary>Links large blocks, so that dropping the arena finds them.</summary>

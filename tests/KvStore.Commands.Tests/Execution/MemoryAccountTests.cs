@@ -61,10 +61,12 @@ public sealed class MemoryAccountTests(MemoryAccountTests.Sample sample) : IClas
     public void A_text_that_outgrows_its_document_is_refused() =>
         ShouldBeRefused([$"JSON.GET wide INDENT {Long} $"], "-OOM the request ");
 
-    [Fact]
-    public void A_value_that_cannot_be_logged_is_refused_alone_and_in_a_transaction()
+    [Theory]
+    [InlineData(3 << 20)]
+    [InlineData(7 << 18)]
+    public void A_value_that_cannot_be_logged_is_refused_alone_and_in_a_transaction(int bytes)
     {
-        var set = $"SET other {new string('v', 3 << 20)}";
+        var set = $"SET other {new string('v', bytes)}";
         var request = TestStore.Encode(set.Split(' '));
 
         // As from a socket, which never delivers so much at once.
@@ -114,7 +116,7 @@ public sealed class MemoryAccountTests(MemoryAccountTests.Sample sample) : IClas
         nodes.Run(2_000);
         var client = nodes.Connect("n1");
         client.Resp("CONSISTENCY linearizable");
-        client.Resp(["MULTI", .. Numbers.Take(Values / 4).Select(static i => $"HDEL hash {i}{Long}")]);
+        client.Resp(["MULTI", .. Numbers.Take(Values / 6).Select(static i => $"HDEL hash {i}{Long}")]);
 
         client.Resp("EXEC").ShouldContain("longer than this node has memory to forward; not applied");
     }

@@ -31,6 +31,9 @@ public sealed record Bound(BoundKind Kind, long Bytes, string Node)
     /// <summary>The size of the data as this bound counts it: in memory, or in a snapshot.</summary>
     public long UsedBytes { get; init; }
 
+    /// <summary>The size of the longest value, if the room for its copies lowers this bound; otherwise 0.</summary>
+    public long LongValueBytes { get; init; }
+
     /// <summary>True if that node is absent. Its bound holds until it is forgotten.</summary>
     public bool IsAway { get; init; }
 
@@ -57,7 +60,7 @@ public sealed record Bound(BoundKind Kind, long Bytes, string Node)
     {
         BoundKind.None => "no bound",
         BoundKind.Limit => $"the {Bytes >> 20} MiB of kv.limits.memory on {Node}",
-        _ => $"the {Bytes >> 20} MiB that the {Name} of {Node} has room for",
+        _ => $"the {Bytes >> 20} MiB that the {Name} of {Node} has room for{CopiesText}",
     };
 
     /// <summary>The use of the bound as a clause.</summary>
@@ -75,6 +78,8 @@ public sealed record Bound(BoundKind Kind, long Bytes, string Node)
 
     /// <summary>The error for a write that it refuses.</summary>
     internal string Error => $"OOM the data has reached {Text}; {Remedy}";
+
+    private string CopiesText => LongValueBytes > 0 ? $" beside copies of a value of {LongValueBytes >> 20} MiB" : "";
 
     /// <summary>The lower of two bounds of one kind. A size of 0 is no bound.</summary>
     internal Bound Min(Bound other) => other.Bytes > 0 && (Bytes == 0 || other.Bytes < Bytes) ? other : this;

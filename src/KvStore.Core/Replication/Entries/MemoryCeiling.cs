@@ -17,12 +17,21 @@ internal sealed class MemoryCeiling(
     /// <summary>Holes in slabs, and the tombstones of deletions, may exceed the capacity by this part of it.</summary>
     private const int SlackPart = 16;
 
-    /// <summary>The lowest ceiling of the group as of the last tick, even if a limit replaces it.</summary>
-    public Bound Lowest { get; private set; } =
-        new(BoundKind.Memory, context.Settings.CapacityBytes, context.Identity.Name);
+    /// <summary>A value has no parts, so a peer loads it whole: in a message, for its page, and for its log.</summary>
+    private const int CopiesOfValue = 3;
+
+    /// <summary>Those copies may take so much of the clients' reserve, as a part of the ceiling.</summary>
+    private const int ReservePart = 8;
+
+    // As of the last tick, and without room for copies.
+    private Bound _lowest = new(BoundKind.Memory, context.Settings.CapacityBytes, context.Identity.Name);
+
+    /// <summary>The lowest ceiling of the group, even if a limit replaces it.</summary>
+    public Bound Lowest => _lowest with { Bytes = LowestBytes, LongValueBytes = CopyBytes > 0 ? LongestBytes : 0 };
 
     /// <summary>The size of <see cref="Lowest"/>, which every write reads; 0 for none.</summary>
-    public long LowestBytes { get; private set; } = context.Settings.CapacityBytes;
+    /// <remarks>Other limits derive from it, so copies do not lower it below the longest value.</remarks>
+    public long LowestBytes => Math.Max(_lowest.Bytes - CopyBytes, Math.Min(_lowest.Bytes, LongestBytes));
 
     /// <summary>The size that the keyspace may reach; 0 for none. A limit replaces it.</summary>
     public long Bytes => context.Settings.MemoryLimitBytes == 0 ? LowestBytes : 0;
@@ -35,7 +44,12 @@ internal sealed class MemoryCeiling(
 
     /// <summary>True if the ceiling is exceeded only because of this replica's holes, which compaction frees.</summary>
     public bool IsExceededByHoles =>
-        IsExceeded && Lowest.Node == context.Identity.Name && keyspace.MemoryBytes <= CompactedBytes;
+        IsExceeded && _lowest.Node == context.Identity.Name && keyspace.MemoryBytes + CopyBytes <= CompactedBytes;
+
+    private long LongestBytes => keyspace.Arena.LargestBytes;
+
+    // The room that a restart or a peer's load needs for the longest value. A document can grow much within a tick.
+    private long CopyBytes => Math.Max(0, (CopiesOfValue * LongestBytes) - (_lowest.Bytes / ReservePart));
 
     private long CompactedBytes => context.Settings.CapacityBytes - derived.Bytes;
 
@@ -49,10 +63,9 @@ internal sealed class MemoryCeiling(
             HotCeilingBytes = keyspace.Cold.HasColdValues ? Math.Max(0, own - context.Settings.ValuesInMemoryBytes) : 0,
             HoleBytes = Math.Max(0, CompactedBytes - own),
         };
-        Lowest = new(BoundKind.Memory, own, context.Identity.Name);
+        _lowest = new(BoundKind.Memory, own, context.Identity.Name);
         foreach (var peer in peers)
-            Lowest = Lowest.Min(peer.ToBound(BoundKind.Memory, RoomOf(peer, cold)));
-        LowestBytes = Lowest.Bytes;
+            _lowest = _lowest.Min(peer.ToBound(BoundKind.Memory, RoomOf(peer, cold)));
     }
 
     // The size of this keyspace up to which a peer has room for it. Its estimate for all data is too low until it has

@@ -46,8 +46,8 @@ public sealed class MemoryAccount
     /// <summary>Without a log or a peer there is no message.</summary>
     private const int CopiesOfLocalWrite = 2;
 
-    /// <summary>Arguments are in memory already, and their message does not grow.</summary>
-    private const int CopiesOfArguments = 3;
+    /// <summary>In the request, the keyspace, a message that does not grow, and the log's buffer.</summary>
+    private const int CopiesOfArguments = 4;
 
     /// <summary>Its frame, a copy to repeat, its segments, and at the other end its frame and its arguments.</summary>
     private const int CopiesOfForwarded = 5;

@@ -208,6 +208,25 @@ public sealed class MemoryLimitTests
     }
 
     [Fact]
+    public void The_ceiling_leaves_room_for_the_copies_of_the_longest_value()
+    {
+        using var cluster = Machines(40 * Limit);
+        var replica = cluster.Replicas[0];
+        replica.Writes.Set("shorter"u8, new byte[8 * Limit]);
+        replica.Writes.MakeRoom().ShouldBeTrue();
+
+        replica.Writes.Set("longer"u8, new byte[10 * Limit]);
+        (replica.Writes.HasRoom, replica.Writes.MakeRoom(), replica.Writes.IsMakingRoom)
+            .ShouldBe((false, false, false));
+        replica.Writes.Refuse().ShouldNotBeNull().ShouldMatch("^OOM .* 14 MiB .* beside copies of a value of 10 MiB;");
+
+        replica.Writes.Delete("longer"u8);
+        replica.Writes.MakeRoom().ShouldBeTrue();
+        replica.Writes.Delete("shorter"u8);
+        replica.Capacity.OfMemory.Bytes.ShouldBe(40 * Limit);
+    }
+
+    [Fact]
     public void Holes_that_new_values_cannot_use_stop_writes_until_they_are_compacted()
     {
         using var cluster = Machines(16 * Limit);
