@@ -183,7 +183,8 @@ internal sealed class RunningNode : IAsyncDisposable
     {
         try
         {
-            Web = await WebServer.StartAsync(settings, Store.Endpoints, instruments, _plan.WebTime ?? _plan.Time);
+            Web = await WebServer.StartAsync(
+                settings, Store.Endpoints, instruments, _plan.WebTime ?? _plan.Time, Store.System.Log);
         }
         catch (Exception error) when (error is IOException or SocketException && _plan.OnWebFailure is { } report)
         {

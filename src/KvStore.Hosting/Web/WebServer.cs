@@ -47,7 +47,8 @@ internal sealed class WebServer : IAsyncDisposable
     private readonly NodeEndpoints _node;
     private readonly TimeProvider _time;
 
-    private WebServer(WebSettings settings, NodeEndpoints node, NodeInstruments instruments, TimeProvider time)
+    private WebServer(
+        WebSettings settings, NodeEndpoints node, NodeInstruments instruments, TimeProvider time, ILoggingAdapter? log)
     {
         _settings = settings;
         _node = node;
@@ -80,7 +81,7 @@ internal sealed class WebServer : IAsyncDisposable
         SessionRoutes.MapTo(api);
         KeyRoutes.MapTo(api);
         CommandRoutes.MapTo(api);
-        BackupRoutes.MapTo(api, node, time);
+        BackupRoutes.MapTo(api, node, time, log);
         new HistoryRoutes(api, node, time).Map();
         api.MapGet("/overview", WriteOverviewAsync);
         api.MapGet("/history", request => request.WriteAsync(_history.Since(request.Number("since", 0))));
@@ -110,9 +111,13 @@ internal sealed class WebServer : IAsyncDisposable
     /// <summary>Starts to listen.</summary>
     /// <exception cref="IOException">The port is taken.</exception>
     public static async Task<WebServer> StartAsync(
-        WebSettings settings, NodeEndpoints node, NodeInstruments instruments, TimeProvider time)
+        WebSettings settings,
+        NodeEndpoints node,
+        NodeInstruments instruments,
+        TimeProvider time,
+        ILoggingAdapter? log = null)
     {
-        var server = new WebServer(settings, node, instruments, time);
+        var server = new WebServer(settings, node, instruments, time, log);
         try
         {
             await server._application.StartAsync();

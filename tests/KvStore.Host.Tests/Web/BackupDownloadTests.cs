@@ -2,6 +2,7 @@ using KvStore.Backup;
 using KvStore.Hosting.Web.Access;
 using KvStore.Hosting.Web.Api;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Time.Testing;
 
 namespace KvStore.Host.Tests.Web;
@@ -42,6 +43,25 @@ public sealed class BackupDownloadTests : IDisposable
         _turns.CurrentCount.ShouldBe(1);
     }
 
+    [Fact]
+    public async Task A_download_that_fails_after_its_first_bytes_reports_the_cause()
+    {
+        await using var node = await ApiNode.StartAsync();
+        var (endpoints, http, causes) = (node.Node.Endpoints, new DefaultHttpContext(), new List<string>());
+        await using var store = new StoreConnection(endpoints.Local!.ConnectForBackup(), _time, 1 << 20, default);
+        await using var body = new FailingStream();
+        http.Features.Set<IHttpResponseFeature>(new StartedResponse());
+        http.Response.Body = body;
+        var download = new BackupDownload(() => endpoints.Status!, _turns, null, _folder, _time)
+        {
+            BrokenOff = causes.Add,
+        };
+
+        await Should.ThrowAsync<ApiException>(() => download.SendAsync(store, http));
+
+        causes.ShouldBe(["no space"]);
+    }
+
     private async Task<bool> IsExactAsync(ApiNode node, string? data, string temporary, long? freeBytes = null)
     {
         var (endpoints, http, path) = (node.Node.Endpoints, new DefaultHttpContext(), Path.Combine(_folder, "b.kvb"));
@@ -52,5 +72,17 @@ public sealed class BackupDownloadTests : IDisposable
         using var file = new BackupReader(path);
         RestorePlan.Verify(file, hasPlainKeys: null, static _ => { }).Keys.ShouldBe(3);
         return bool.Parse(http.Response.Headers["KvStore-Exact"].ToString());
+    }
+
+    private sealed class StartedResponse : HttpResponseFeature
+    {
+        public override bool HasStarted => true;
+    }
+
+    private sealed class FailingStream : MemoryStream
+    {
+        public override ValueTask WriteAsync(
+            ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
+            throw new IOException("no space");
     }
 }

@@ -25,6 +25,9 @@ internal sealed class BackupDownload(
     /// <summary>Proxies give up after a minute. The web server's limit of connections bounds those that wait.</summary>
     public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
 
+    /// <summary>Is told why a download has failed after its first bytes, when its client can no longer be.</summary>
+    public Action<string>? BrokenOff { get; init; }
+
     private IEnumerable<GroupStatus> Owners => status().Shards!.Groups.Where(static g => !g.Slots.Owned.IsEmpty);
 
     /// <summary>The size of a copy of all groups. An entry takes about as much in a file as in memory.</summary>
@@ -57,7 +60,10 @@ internal sealed class BackupDownload(
         catch (Exception error)
             when (error is BackupInterruptedException or BackupException or IOException or OutOfMemoryException)
         {
-            throw new ApiException("UNAVAILABLE", $"no backup was made: {BackupException.CauseOf(error)}");
+            var cause = BackupException.CauseOf(error);
+            if (http.Response.HasStarted && !http.RequestAborted.IsCancellationRequested)
+                BrokenOff?.Invoke(cause);
+            throw new ApiException("UNAVAILABLE", $"no backup was made: {cause}");
         }
         finally
         {
