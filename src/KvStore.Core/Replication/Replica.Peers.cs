@@ -78,17 +78,8 @@ public sealed partial class Replica
             case DiskReport or ReachReport or StillBusy:
                 Health.Receive(message);
                 break;
-            case DataSize size:
-                _contents.LoadLimit.Receive(size, _peers);
-                break;
-            case KeysRead read:
-                Data.Reads.Receive(read);
-                break;
-            case KeysRestored restored:
-                Data.Restored.Receive(restored);
-                break;
-            case ValuesRequest or ValuesReply:
-                Cold.Receive(message);
+            case DataSize or KeysRead or KeysRestored or ValuesRequest or ValuesReply:
+                RouteToData(message);
                 break;
             case QuorumMessage or LeaderMove or ClientLoad or GroupMessage or LinkMessage:
             case DefinitionsQuestion or DefinitionsStored or PartMessage:
@@ -97,6 +88,18 @@ public sealed partial class Replica
                 Repair(message);
                 break;
         }
+    }
+
+    private void RouteToData(PeerMessage message)
+    {
+        if (message is DataSize size)
+            _contents.LoadLimit.Receive(size, _peers);
+        else if (message is KeysRead read)
+            Data.Reads.Receive(read);
+        else if (message is KeysRestored restored)
+            Data.Restored.Receive(restored);
+        else
+            Cold.Receive(message);
     }
 
     private void RouteAcknowledgement(PeerMessage message)

@@ -3,7 +3,6 @@ using KvStore.Core.Log.Reading;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Lifecycle;
 using KvStore.Core.Replication.Membership;
-using KvStore.Node.Observation;
 
 namespace KvStore.Node.Reporting;
 

@@ -214,6 +214,7 @@ public sealed class MemoryAccountTests(MemoryAccountTests.Sample sample) : IClas
         nodes.Connect("n1").Resp($"SET large {new string('v', 2 << 20)}");
         nodes.Start("n3", SlotMap.DefaultGroup);
         nodes.Run(3_000);
+        nodes["n3"].Store.ServerInfo.Loading = !nodes["n3"].Replica.Ready;
 
         nodes.Connect("n3").Resp("GET large").ShouldStartWith("-LOADING this node has stopped loading, because");
     }
