@@ -7,6 +7,7 @@ using KvStore.Host.RedisConf;
 using KvStore.Hosting.Configuration;
 using KvStore.Hosting.Web;
 using KvStore.Node;
+using KvStore.Node.Observation;
 
 namespace KvStore.Host;
 

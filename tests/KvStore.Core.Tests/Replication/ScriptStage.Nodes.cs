@@ -170,6 +170,7 @@ internal sealed partial class ScriptStage
         FlushVersionItem => "flush version",
         ReadyItem => "complete",
         VoterItem => "votes",
+        RoomsItem => "rooms of the peers",
         ProtocolItem protocol => protocol.Active < protocol.Required ? "protocol required" : "protocol active",
         CollectedItem m => $"collected [{Show(m.Vector)}]",
         _ => item.GetType().Name[..^"Item".Length],

@@ -12,7 +12,7 @@ internal sealed class DataJudge(Deployment deployment, Oracles oracles, Demand d
 
     private (int Starts, long Keys) _evictions;
 
-    /// <summary>True under a policy of eviction, if the data may have reached a limit or a node may lack room.</summary>
+    /// <summary>True under a policy of eviction, if the data may be at a limit or a node may lack room.</summary>
     public bool MayEvict => deployment.Settings.Has(SettingTable.Eviction)
         && (demand.IsNearLimit(deployment.Settings) || deployment.Aside is not null);
 

@@ -53,9 +53,9 @@ public sealed partial class ErrorPageTests
             NotApplied + ", later or on another node"),
         ("NOSCRIPT", "This node has no script with that SHA-1.", NotApplied + ", with EVAL or after SCRIPT LOAD"),
         ("NOTBUSY", "SCRIPT KILL or FUNCTION KILL found no script beyond busy-reply-threshold.", "Yes"),
-        ("OOM", "The data has reached `kv.limits.memory` or the ceiling of the [memory](memory.md#without-a-limit) "
-                + "or the [disk](../operations/sizing.md#disk), and the command could make it grow. Or the request "
-                + "[needs more memory](memory.md#one-request) than a node has.",
+        ("OOM", "The data has reached its [capacity](../operations/sizing.md#capacity), and the command could make "
+                + "it grow. The error names the bound and its node; at `kv.limits.memory` it is Redis's. Or the "
+                + "request [needs more memory](memory.md#one-request) than a node has.",
             NotApplied + ", once there is room or with a smaller request"),
         ("SESSIONLOST", "SESSION: a write that the token covers was lost with the node that accepted it.",
             "Yes, but the write is gone: continue without the token"),

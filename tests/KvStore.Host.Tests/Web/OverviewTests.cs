@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 using KvStore.Hosting.Web;
@@ -50,7 +51,8 @@ public sealed class OverviewTests
             (Well with { ClustersOutside = 1 }, "heal", null),
             (Well with { Members = [Well.Members[1] with { State = "unreachable" }] }, "down", "n2"),
             (Well with { SnapshotFailure = "disk full" }, "snapshot", null),
-            (Well with { Data = Well.Data with { Bytes = 950 } }, "keys", null),
+            (Well with { Upkeep = new() { Capacity = new(BoundKind.Limit, 99, "n1") { UsedBytes = 95 } } },
+                "keys", null),
             (Well with { Clients = Well.Clients with { Connected = 95 } }, "clients", null),
             (With(Growing, NodeTraits.None), "cancel", null),
             (With(failed, NodeTraits.Leader), "rebalance", null),

@@ -1,4 +1,5 @@
 using KvStore.Core.Log;
+using KvStore.Node.Observation;
 
 namespace KvStore.Node.Tests.Disk;
 

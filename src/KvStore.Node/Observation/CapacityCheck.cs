@@ -1,8 +1,7 @@
 using KvStore.Core.Log;
 using KvStore.Core.Replication.Entries;
-using KvStore.Node.Observation;
 
-namespace KvStore.Node;
+namespace KvStore.Node.Observation;
 
 /// <summary>Compares the settings and the data folder with this machine, without opening the folder.</summary>
 public static class CapacityCheck
