@@ -121,7 +121,7 @@ internal static class BloomCommands
 
     // Nodes before that protocol cannot read such a filter.
     private static bool CreatesRedisLayout(ref readonly CommandContext context) =>
-        context.Defaults.UsesRedisLayout && context.Facts.Protocol >= ProtocolVersion.OneRedis;
+        context.Defaults.UsesRedisLayout && Capability.RedisBloomLayout.IsIn(context.Facts.Protocol);
 
     private static FilterFigures? Describe(ref readonly CommandContext context)
     {

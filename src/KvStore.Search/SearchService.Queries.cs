@@ -51,7 +51,7 @@ public sealed partial class SearchService : IPagedQueries
     }
 
     private static bool MayFetch(ref readonly CommandContext context) =>
-        context.Replica.Upgrades.Active >= ProtocolVersion.PeerHealth;
+        context.Replica.Upgrades.Has(Capability.SearchFetches);
 
     private static bool MayWait(ref readonly CommandContext context) => !context.IsNested && context.MayRunInSlices;
 

@@ -129,7 +129,8 @@ public sealed class KeyPublisher
         StageBytes = reply.Items.Min(static group => group.Items[1].Integer);
         _pieceBytes = (int)Math.Clamp(reply.Items.Min(static group => group.Items[2].Integer), 1, BytesAtOnce);
         _hasAllConditions = reply.Items.All(
-            static group => group.Items is [_, _, _, { Integer: >= ProtocolVersion.SafeTogether }, ..]);
+            static group => group.Items is [_, _, _, var protocol, ..]
+                && Capability.PublishConditions.IsIn(protocol.Integer));
     }
 
     /// <summary>Publishes keys of different names, and returns each once it is done or kept.</summary>

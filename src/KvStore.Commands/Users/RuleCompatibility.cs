@@ -17,15 +17,15 @@ internal static class RuleCompatibility
         if (rules.Unreadable is not null)
             return "ERR the user has a rule that this build does not know; use a newer node, or begin with 'reset'";
         // A node of 0.6.0 locks such a user out.
-        if (rules.NamedLevel == NamedLevel.Default && protocol < ProtocolVersion.SafeTogether)
-            return Needs($"the rule '{rules.LevelText}'", ProtocolVersion.SafeTogether, protocol);
+        if (rules.NamedLevel == NamedLevel.Default && !Capability.DefaultLevelRule.IsIn(protocol))
+            return Needs($"the rule '{rules.LevelText}'", Capability.DefaultLevelRule.Since, protocol);
         foreach (var part in rules.Selectors.Prepend(rules))
         {
             // A node of 0.5.0 locks such a user out, drops such a selector, and ignores a first argument.
-            if (part.Databases is not null && protocol < ProtocolVersion.OneRedis)
-                return Needs("a rule on databases", ProtocolVersion.OneRedis, protocol);
-            if (part.FirstArguments is not null && protocol < ProtocolVersion.OneRedis)
-                return Needs("a rule on a first argument", ProtocolVersion.OneRedis, protocol);
+            if (part.Databases is not null && !Capability.DatabaseRules.IsIn(protocol))
+                return Needs("a rule on databases", Capability.DatabaseRules.Since, protocol);
+            if (part.FirstArguments is not null && !Capability.DatabaseRules.IsIn(protocol))
+                return Needs("a rule on a first argument", Capability.DatabaseRules.Since, protocol);
             foreach (var rule in part.Commands)
             {
                 if (table.FindFull(Encoding.Latin1.GetBytes(rule[1..])) is { } command

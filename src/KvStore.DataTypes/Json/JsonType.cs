@@ -32,7 +32,7 @@ internal sealed class JsonType : EncodedType
         select (spec.Name, new CommandEvents(written, MemberRemoved));
 
     /// <summary>Whether a document may get an <see cref="ExactNumber"/>, which older nodes cannot restore.</summary>
-    public static bool StoresExactNumbers(ReplicaFacts replica) => replica.Protocol >= ProtocolVersion.SafeTogether;
+    public static bool StoresExactNumbers(ReplicaFacts replica) => Capability.ExactNumbers.IsIn(replica.Protocol);
 
     /// <summary>Whether an entry from outside may be stored as a document.</summary>
     public static bool IsValid(ReadOnlySpan<byte> member, ReadOnlySpan<byte> value, ReplicaFacts replica) =>

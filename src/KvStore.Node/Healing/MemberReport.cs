@@ -27,7 +27,8 @@ internal sealed class MemberReport(INodeRuntime runtime, Replica replica)
         runtime.ReportMembers(
             member => VotesIn(member, map, nonVoters),
             member => unheard.Contains(PeerDirectory.Key(member.UniqueAddress)),
-            nodes.Exists(node => replica.Upgrades.Of(node.Name) is { Newest: < ProtocolVersion.LastingFaults }));
+            nodes.Exists(node =>
+                replica.Upgrades.Of(node.Name) is { } build && !Capability.DowningRule.IsIn(build.Newest)));
     }
 
     /// <summary>The members that are neither down nor exiting.</summary>

@@ -19,7 +19,7 @@ internal sealed class TimeMarkers(Replica replica, bool isEnabled)
     /// <summary>Stays true once a marker is written, since unmarked items would seem to be of its time.</summary>
     public bool IsActive => isEnabled
         && (_markedMs > 0 || replica.Persistence.HasTimeMarkers
-            || replica.Upgrades.Active >= ProtocolVersion.PeerHealth);
+            || replica.Upgrades.Has(Capability.TimeMarkers));
 
     /// <summary>The marker that ends a snapshot.</summary>
     public IEnumerable<LogItem> Trailer => MayMark ? [new TimeItem(Math.Max(replica.NowMs, _markedMs))] : [];
@@ -34,7 +34,7 @@ internal sealed class TimeMarkers(Replica replica, bool isEnabled)
             Mark(writer, item);
         writer.Append(item);
         // The history begins here. An older build must meet this item before any marker.
-        if (isEnabled && item is ProtocolItem { Active: >= ProtocolVersion.PeerHealth }
+        if (isEnabled && item is ProtocolItem raised && Capability.TimeMarkers.IsIn(raised.Active)
             && !replica.Persistence.Salvage.IsRunning)
             Mark(writer, item);
     }

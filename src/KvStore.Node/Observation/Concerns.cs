@@ -120,7 +120,7 @@ public static class Concerns
             if (status is { IsLoading: true, Upkeep.DamageQuestion: not null }
                 || status.Upkeep.Disks.Any(disk => disk.Node == name))
                 continue;
-            var remedy = status.Protocol.Active < ProtocolVersion.AutomaticForgetting
+            var remedy = !Capability.AutomaticForgetting.IsIn(status.Protocol.Active)
                 ? $"{Restart}; if it will not come back, run kv forget {name}"
                 : $"{Restart}. A majority of the voters forgets it when kv.replication.forget-after allows"
                     + $"; if it will not come back, you can run kv forget {name}";

@@ -120,7 +120,7 @@ internal sealed class NodeServices : IDisposable
     {
         Messages.Release();
         _initialUsers?.AfterMessage();
-        var isUpgraded = _replica.Upgrades.Active >= ProtocolVersion.LastingFaults;
+        var isUpgraded = _replica.Upgrades.Has(Capability.LongValues);
         if (isUpgraded != ReferenceEquals(Commands.Limits, _node.Settings.Limits))
             _node.Clients.Limits = Commands.Limits = isUpgraded ? _node.Settings.Limits : _node.Settings.FramedLimits();
         // Without waiting for a tick, so that a node that joins has the scripts by the time it serves.
@@ -210,7 +210,7 @@ internal sealed class NodeServices : IDisposable
             Snapshots = new StoreSnapshots(_info, shard.Log, endpoints),
             Scripts = new SharedScripts(_scripts, Links, () => _replica.NowMs)
             {
-                SharesKept = () => _replica.Upgrades.Active >= ProtocolVersion.LastingFaults,
+                SharesKept = () => _replica.Upgrades.Has(Capability.SharedScripts),
             },
             Users = accounts,
             Subscriptions = Messages.Subscriptions,

@@ -213,7 +213,7 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
             _members[member.UniqueAddress].IsReachable))];
 
     private bool MayPublishInFrames(PeerMessage message) => link.HasDirectFrames && _inGroup.Length > 0
-        && PeerCodec.IsDirectPublication(message) && replica.Upgrades.Active >= ProtocolVersion.SafeTogether;
+        && PeerCodec.IsDirectPublication(message) && replica.Upgrades.Has(Capability.DirectPublications);
 
     private void Remove(Member member)
     {

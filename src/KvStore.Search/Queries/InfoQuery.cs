@@ -50,7 +50,7 @@ internal sealed class InfoQuery(IndexSchema schema, GraphUpkeep graphs, int prot
         WriteOptional(to, result.LastFailure);
         WriteOptional(to, result.LastFailedKey);
         to.Write(result.Uses);
-        if (protocol >= ProtocolVersion.PeerHealth)
+        if (Capability.UnlinkedVectors.IsIn(protocol))
             to.Write(result.Unlinked);
     }
 

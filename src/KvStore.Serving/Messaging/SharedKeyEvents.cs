@@ -123,7 +123,7 @@ public sealed class SharedKeyEvents : ISharedState
     }
 
     private bool Fits(long sizeBytes) => sizeBytes <= _replica.Administration.Settings.LongestMessageBytes
-        || _replica.Upgrades.Active >= ProtocolVersion.LastingFaults;
+        || _replica.Upgrades.Has(Capability.LargeMessages);
 
     // A command's events are not in the order of its mutations, so the whole queue is searched.
     private List<NamedEvent> Take(long lastNumber)

@@ -21,7 +21,7 @@ internal sealed partial class Authorization
         if (session.Database < StorageKey.FirstDatabases)
             return false;
         // A remote session's own node has made this check, and may be the first to use the new protocol.
-        return session.Remote is null && _replica.Upgrades.Active < ProtocolVersion.OneRedis;
+        return session.Remote is null && !_replica.Upgrades.Has(Capability.ManyDatabases);
     }
 
     /// <summary>Whether the user may make a call. A denial is not recorded.</summary>

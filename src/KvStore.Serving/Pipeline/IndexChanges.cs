@@ -43,7 +43,7 @@ internal static class IndexChanges
             return false;
         if (context.Replica.Definitions.Current.HasIndexes)
             return true;
-        return context.Facts.Protocol >= ProtocolVersion.LastingFaults;
+        return Capability.Indexes.IsIn(context.Facts.Protocol);
     }
 
     /// <summary>

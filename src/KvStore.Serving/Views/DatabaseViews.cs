@@ -22,7 +22,7 @@ public sealed class DatabaseViews(Replica replica, int configured)
     private int _count = configured;
 
     /// <summary>How many databases the commands of this node's clients may name.</summary>
-    public int Usable => replica.Upgrades.Active >= ProtocolVersion.OneRedis ? _count : StorageKey.FirstDatabases;
+    public int Usable => replica.Upgrades.Has(Capability.ManyDatabases) ? _count : StorageKey.FirstDatabases;
 
     /// <summary>The view of a database, whose number is below <see cref="StorageKey.MaxDatabases"/>.</summary>
     public IKeyspace this[int database] =>
@@ -51,9 +51,9 @@ public sealed class DatabaseViews(Replica replica, int configured)
 
     /// <summary>Why the cluster cannot store the keys of a database yet; null if it can.</summary>
     public string? RefusalByProtocol(int database) =>
-        database < StorageKey.FirstDatabases || replica.Upgrades.Active >= ProtocolVersion.OneRedis
+        database < StorageKey.FirstDatabases || replica.Upgrades.Has(Capability.ManyDatabases)
             ? null
-            : $"ERR database {database} needs protocol {ProtocolVersion.OneRedis}, but the cluster uses "
+            : $"ERR database {database} needs protocol {Capability.ManyDatabases.Since}, but the cluster uses "
                 + $"{replica.Upgrades.Active}; upgrade all nodes, and lift protocol-limit";
 
     /// <summary>The databases with keys, in ascending order. Other groups count as they last reported.</summary>

@@ -19,7 +19,7 @@ internal sealed class DefinitionQuorum(ReplicaContext context, Peers peers, Elec
 
     private bool IsStored => context.StoredDefinitions.Claimed == context.DefinitionsHash;
 
-    private bool MayAskPeers => context.ActiveProtocol >= ProtocolVersion.LastingFaults;
+    private bool MayAskPeers => context.Has(Capability.SyncedDefinitions);
 
     private IncarnationId Self => context.Identity.Incarnation;
 

@@ -116,7 +116,7 @@ internal sealed class LargeEntries(ReplicaContext context, Peers peers, Tail tai
     {
         if (tail.Proposal is not { } own || own.Term != request.Term)
             return null;
-        var answer = context.ActiveProtocol >= ProtocolVersion.PeerHealth && request.From == own.Entry.First
+        var answer = context.Has(Capability.WholeEntries) && request.From == own.Entry.First
             ? new MutationsPart(own.Entry.First, own.Entry.Last, own.Entry)
             : _parts.Find(own, request.From);
         if (answer is not null)

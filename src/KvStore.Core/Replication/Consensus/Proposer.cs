@@ -236,7 +236,7 @@ internal sealed class Proposer(
         if (round.Entry is not { } entry)
             return;
         var isPublished = entry.Records.Length <= context.Settings.MessageBytes
-            || context.ActiveProtocol < ProtocolVersion.LastingFaults || MustPublish;
+            || !context.Has(Capability.LargeMessages) || MustPublish;
         stream.Commit(entry, isPublished, wasDrafted: round.OnCommitted is not null);
         if (!isPublished)
             SendToEach(term.Stamp, entry);

@@ -46,7 +46,7 @@ public sealed class ReadIndex
 
     /// <summary>False on the leader, and while the last question is overdue: reads then go to a round.</summary>
     public bool IsAvailable => _leadership.Followed is not null && !(_open?.Question.Number <= Ended)
-        && _context.Stage.IsServing && _context.ActiveProtocol >= ProtocolVersion.PeerHealth;
+        && _context.Stage.IsServing && _context.Has(Capability.FollowerReads);
 
     /// <summary>True if no question is in flight.</summary>
     public bool MayAsk => _open is null;

@@ -33,8 +33,8 @@ internal sealed class RenewedValues(ReplicaContext context, Peers peers, Content
             return true;
         // The leader may use the protocol before this replica does, but not before every node has offered it.
         var peer = peers.Find(holder);
-        if (context.Protocol().Required < ProtocolVersion.LastingFaults
-            || peer?.Protocol.Offered < ProtocolVersion.LastingFaults)
+        if (!Capability.RenewalsWithoutValues.IsIn(context.Protocol().Required)
+            || (peer is not null && !Capability.RenewalsWithoutValues.IsIn(peer.Protocol.Offered)))
             return contents.Renewals.Bases.Keep(entry).Count == 0;
         if (peer is not null && context.ElapsedMs >= fetch.RepeatAtMs
             && (fetch.RepeatAtMs == 0 || context.Markers.MayRepeat(holder, ref fetch.Marker)))

@@ -70,7 +70,7 @@ public sealed class Sequencer
     public bool HasWritten => _scope.DraftBytes > 0;
 
     /// <summary>False if only the leader that drafted a change of definitions can apply it.</summary>
-    public bool CarriesDefinitions => _context.ActiveProtocol >= ProtocolVersion.PeerHealth;
+    public bool CarriesDefinitions => _context.Has(Capability.DefinitionsInConsensus);
 
     /// <summary>Counts the voters that are alive, and finds the leader that a majority follows.</summary>
     public MajorityView CountVoters() => _leadership.Among(_electorate.Voters, _electorate.Size);

@@ -35,7 +35,7 @@ public sealed class Markers
         var known = _nodes.GetValueOrDefault(node);
         if (known.Echoed >= wait.Number
             || (nowMs - wait.SinceMs >= _context.Settings.SilenceMs && !IsTransferring(node))
-            || _context.ActiveProtocol < ProtocolVersion.LastingFaults)
+            || !_context.Has(Capability.Markers))
         {
             wait = default;
             return true;

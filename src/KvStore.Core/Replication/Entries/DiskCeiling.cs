@@ -144,7 +144,7 @@ public sealed class DiskCeiling
     {
         if (DataBytes <= givenBytes + (givenBytes / MarginPart))
             return givenBytes;
-        var isKnownToPeers = _context.Stage.IsServing && _context.ActiveProtocol >= ProtocolVersion.SafeTogether;
+        var isKnownToPeers = _context.Stage.IsServing && _context.Has(Capability.DiskCeilings);
         var hasFallen = givenBytes < GivenBytes;
         return isKnownToPeers && !hasFallen ? GivenBytes : 0;
     }

@@ -150,7 +150,7 @@ internal sealed class LoadLimit(ReplicaContext context, Keyspace keyspace, Capac
 
     private void AskPeers()
     {
-        if (context.ElapsedMs < _askAtMs || context.ActiveProtocol < ProtocolVersion.OneCapacity)
+        if (context.ElapsedMs < _askAtMs || !context.Has(Capability.DataSizes))
             return;
         _askAtMs = context.ElapsedMs + context.Settings.StatusIntervalMs;
         context.Outbox.BroadcastAtOnce(OwnSize());

@@ -25,7 +25,7 @@ internal sealed class Rooms(ReplicaContext context)
     /// <summary>The item for a snapshot; null before protocol 20.</summary>
     public RoomsItem? Item => MayLog ? new(_ownDiskBytes, [.. _peers.Values]) : null;
 
-    private bool MayLog => context.Settings.Durable && context.ActiveProtocol >= ProtocolVersion.OneCapacity;
+    private bool MayLog => context.Settings.Durable && context.Has(Capability.LoggedRooms);
 
     public void Restore(RoomsItem item)
     {

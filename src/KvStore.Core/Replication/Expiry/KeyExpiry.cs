@@ -51,7 +51,7 @@ internal sealed class KeyExpiry(ReplicaContext context, Keyspace keyspace)
     ];
 
     private ClockStepItem? StorableStep =>
-        context.Time.HeldStep is { } step && context.ActiveProtocol >= ProtocolVersion.LastingFaults ? step : null;
+        context.Time.HeldStep is { } step && context.Has(Capability.LoggedClockSteps) ? step : null;
 
     /// <inheritdoc cref="NodeClock.StartOf"/>
     public long StartOf(long timeToLiveMs)

@@ -36,7 +36,7 @@ internal sealed class RenewalHistory(ReplicaContext context, Keyspace keyspace, 
 
     private bool IsNeeded => context.Stage.IsComplete && context.Registry.Entries.Count > 1;
 
-    private bool MayLog => context.ActiveProtocol >= ProtocolVersion.PeerHealth;
+    private bool MayLog => context.Has(Capability.LoggedRenewals);
 
     public static ulong HashOf(ReadOnlySpan<byte> name) => ContentHash.OfValue(name);
 

@@ -58,7 +58,7 @@ internal sealed class AbsentReplicas(
 
     private Electorate Electorate => quorum.Electorate;
 
-    private bool UsesConsensus => context.ActiveProtocol >= ProtocolVersion.LastingFaults;
+    private bool UsesConsensus => context.Has(Capability.ForgettingByConsensus);
 
     private long VoteLifetimeMs => context.Times.TimeoutMs;
 
@@ -94,7 +94,7 @@ internal sealed class AbsentReplicas(
 
     private bool MayVote() =>
         context.Settings.ForgetAfterMs > 0
-        && context.ActiveProtocol >= ProtocolVersion.AutomaticForgetting
+        && context.Has(Capability.AutomaticForgetting)
         && Electorate.MayVote(Electorate.Registry);
 
     private bool IsMajority(int voters) => voters > Electorate.Size / 2;

@@ -70,11 +70,11 @@ public sealed class HealthTracker
     /// <summary>Unlike <see cref="Own"/>, it is current between ticks, as after a pause.</summary>
     internal bool MajorityAnswers => All.Count(node => node.Report is not null && Votes(node.Node)) >= Needed;
 
-    internal bool IsProbing => _context.ActiveProtocol >= ProtocolVersion.LastingFaults
+    internal bool IsProbing => _context.Has(Capability.ReachReports)
         && (_context.Stage.IsServing || (_context.Stage.State is LifecycleState.CatchingUp && ProbesEarly));
 
     // So a replica knows a sick leader by the time that it has caught up.
-    private bool ProbesEarly => _context.ActiveProtocol >= ProtocolVersion.PeerHealth;
+    private bool ProbesEarly => _context.Has(Capability.HealthVerdicts);
 
     private IncarnationId Self => _context.Identity.Incarnation;
 
@@ -242,7 +242,7 @@ public sealed class HealthTracker
     private void Probe(PeerHealth node, bool answers, bool serves, ProtocolReport protocol)
     {
         var isNew = node.Trips is null;
-        node.Probe(answers && IsProbing && protocol.Active >= ProtocolVersion.LastingFaults
+        node.Probe(answers && IsProbing && Capability.ReachReports.IsIn(protocol.Active)
             && protocol.Cluster == _context.Protocol().Cluster, serves);
         if (isNew)
             Send(node);
@@ -250,7 +250,7 @@ public sealed class HealthTracker
 
     // Two lost reports in a row are common on a bad link, and must not look like silence.
     private bool AsksForReport(PeerHealth node) =>
-        _context.ActiveProtocol >= ProtocolVersion.SafeTogether && node.Trips is { IsReportOverdue: true };
+        _context.Has(Capability.ReportRequests) && node.Trips is { IsReportOverdue: true };
 
     private void Send(PeerHealth node)
     {

@@ -195,7 +195,7 @@ public sealed class PeerHealth
     internal void OnStatus(ReplicaStatus status, bool serves)
     {
         // After a long turn, a node of release 0.4.0 has heard nobody although its network works.
-        var wasBusy = _busySignals > 0 && status.Protocol.Newest < ProtocolVersion.PeerHealth;
+        var wasBusy = _busySignals > 0 && !Capability.HealthVerdicts.IsIn(status.Protocol.Newest);
         _isDeaf = !wasBusy && status.Unheard.Contains(_context.Identity.Incarnation);
         (_statusMs, IsEligible) = (_context.ElapsedMs, serves && status.Leader.IsEligible);
     }

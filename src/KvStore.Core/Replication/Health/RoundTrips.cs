@@ -67,7 +67,7 @@ internal sealed class RoundTrips(ReplicaContext context, IncarnationId node)
         ToldLags = verdict.ReceiverLags;
         return new(context.Identity.Incarnation, node, ++_sequence, NowMs, EchoMs, reach, voters)
         {
-            Verdict = context.ActiveProtocol >= ProtocolVersion.PeerHealth ? verdict : null,
+            Verdict = context.Has(Capability.HealthVerdicts) ? verdict : null,
         };
     }
 

@@ -50,7 +50,7 @@ internal sealed class Disputes(
 
     // Otherwise the registries merge in the end, and a forgetting is final.
     private static bool CanDropRegistry(Peer peer) =>
-        peer is { Divergence.IsFork: true, Protocol.Newest: >= ProtocolVersion.PeerHealth };
+        peer is { Divergence.IsFork: true } && Capability.Disputes.IsIn(peer.Protocol.Newest);
 
     // A peer withholds a registry that has forgotten this one.
     private bool MayHaveForgottenSelf(Peer peer) =>

@@ -175,8 +175,8 @@ internal sealed class Divergences(
     // Release 0.4.0 would discard its data after any notice.
     private void Send(Peer peer, long number)
     {
-        if (peer.Protocol.Newest >= ProtocolVersion.PeerHealth
-            && context.ActiveProtocol >= ProtocolVersion.LastingFaults)
+        if (Capability.Disputes.IsIn(peer.Protocol.Newest)
+            && context.Has(Capability.ForkNotices))
             context.Outbox.SendAtOnce(peer.Replica, new ForkNotice(Self, peer.ReplicaId, number));
     }
 
@@ -289,7 +289,7 @@ internal sealed class Divergences(
         if (FindLater(own, starts.Append(last)) is > 0 and var number)
         {
             Report(peer.ReplicaId, peer.Name, number);
-            if (context.ActiveProtocol >= ProtocolVersion.LastingFaults)
+            if (context.Has(Capability.ForkNotices))
                 Separate(peer, new(Self, peer.ReplicaId, number) { IsLater = true });
         }
         else if ((_notices.Find(n => n.Replica == peer.ReplicaId && n.Abandoned == Self)?.Number

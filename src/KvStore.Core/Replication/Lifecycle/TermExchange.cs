@@ -10,7 +10,7 @@ internal sealed class TermExchange(ReplicaContext context, Peers peers, Origins 
 
     // Null while this replica has nothing to compare.
     private OriginProgress? Commits =>
-        context is { Stage: { IsComplete: true, IsRecovering: false }, ActiveProtocol: >= ProtocolVersion.PeerHealth }
+        context.Stage is { IsComplete: true, IsRecovering: false } && context.Has(Capability.TermHistories)
         && origins.Find(CommitOrigin) is { Applied: > 0 } commits
             ? commits
             : null;
@@ -45,7 +45,7 @@ internal sealed class TermExchange(ReplicaContext context, Peers peers, Origins 
             context.Outbox.Persist(new BeyondItem(CommitOrigin, number, number, clock));
         }
         // Peers that already have its registry believe its first complete status.
-        if (!context.Stage.IsComplete && last > 0 && context.ActiveProtocol >= ProtocolVersion.PeerHealth)
+        if (!context.Stage.IsComplete && last > 0 && context.Has(Capability.TermHistories))
             context.Outbox.BroadcastAtOnce(new TermHistory(context.Identity.Incarnation, [.. commits.Terms.All]));
     }
 
@@ -60,7 +60,7 @@ internal sealed class TermExchange(ReplicaContext context, Peers peers, Origins 
         if (peer?.Status is not { } status || WasApart(peer))
             return true;
         return !peer.AreTermsCurrent
-            && status is { Complete: true, Protocol.Active: >= ProtocolVersion.PeerHealth }
+            && status.Complete && Capability.TermHistories.IsIn(status.Protocol.Active)
             && status.Applied[CommitOrigin] is { Number: > 0 } last
             && last != own;
     }

@@ -22,7 +22,7 @@ internal sealed class VoterSetting(ReplicaContext context, Peers peers, Tail tai
         if (floor == 0)
             context.IgnoresSeeds = HasForeignSeeds || !IsNewDatabase;
         if (!context.Stage.IsServing
-            || context.ActiveProtocol < ProtocolVersion.PeerHealth
+            || !context.Has(Capability.VoterFloor)
             || registry.FindCurrent(context.Identity.Incarnation) is not { Votes: true })
             return null;
         if (floor == 0)

@@ -101,9 +101,9 @@ public sealed class Definitions
     public string? PutIndexes(params IReadOnlyList<(string Name, string Text)> changes)
     {
         // A peer's index may arrive before the news that the protocol is active.
-        if (_context.ActiveProtocol < ProtocolVersion.LastingFaults && !Current.HasIndexes)
-            return $"ERR indexes need protocol {ProtocolVersion.LastingFaults}; upgrade all nodes first";
-        if (_context.ActiveProtocol < ProtocolVersion.PeerHealth && !Current.IsSplit)
+        if (!_context.Has(Capability.Indexes) && !Current.HasIndexes)
+            return $"ERR indexes need protocol {Capability.Indexes.Since}; upgrade all nodes first";
+        if (!_context.Has(Capability.SplitDefinitions) && !Current.IsSplit)
         {
             var error = PutWithin(
                 DefinitionKind.Index, "indexes", DefinitionSet.MaxUnsplitIndexes, DefinitionSet.MaxIndexBytes, changes);

@@ -115,7 +115,7 @@ internal sealed class Backfills(ReplicaContext context, Registrations registrati
     private long PatienceMs(IncarnationId donor) =>
         peers.Health.Of(donor) is { Answers: true, IsStuck: false } health
         && (health.State == HealthState.Lagging || !context.Stage.IsServing)
-        && context.ActiveProtocol >= ProtocolVersion.LastingFaults
+        && context.Has(Capability.HedgedBackfills)
             ? HedgeMs
             : context.Settings.RequestTimeoutMs;
 

@@ -208,7 +208,7 @@ public sealed class CopyWait
     {
         if (!IsWanted)
             return CopyState.Off;
-        if (_context.ActiveProtocol < ProtocolVersion.SafeTogether)
+        if (!_context.Has(Capability.CopyWait))
             return CopyState.Pending;
         if (!_isOverdue)
             return CopyState.On;

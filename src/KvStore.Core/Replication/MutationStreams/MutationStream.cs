@@ -139,7 +139,7 @@ internal sealed partial class MutationStream(
         context.Counters.Published += entry.Count - 1;
         context.Counters.MessagesPublished++;
         // Older peers may not answer a leader that has no mutations of its own.
-        if (context.ActiveProtocol >= ProtocolVersion.PeerHealth && Window.Add(entry) && peers.HasMembers)
+        if (context.Has(Capability.CommitWindow) && Window.Add(entry) && peers.HasMembers)
             _askedCommit = entry.Last;
         if (!isPublished)
             return;

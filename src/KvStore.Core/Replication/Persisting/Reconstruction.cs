@@ -61,7 +61,7 @@ public sealed class Reconstruction
             return null;
         // A short snapshot names its protocol only in its one block.
         var protocol = Math.Max(survey.RequiredProtocol, candidates.RequiredProtocol);
-        return protocol >= ProtocolVersion.LastingFaults ? new(context, record, candidates) : null;
+        return Capability.Reconstruction.IsIn(protocol) ? new(context, record, candidates) : null;
     }
 
     /// <summary>Asks the sender of a status, or tries the copies in a reply.</summary>

@@ -28,8 +28,8 @@ internal sealed class RemovalChecks(
             return all.Count > 1 ? $"{name} is the only voter; run 'kv voters add NODE' first" : DescribeLast(name);
         if (entry.Durable && !voters.Exists(static e => e.Durable))
             return $"{name} is the last node with a data folder; the other voters keep the data only in memory";
-        if (context.ActiveProtocol < ProtocolVersion.PeerHealth)
-            return $"removing a node needs protocol {ProtocolVersion.PeerHealth}; finish the upgrade first";
+        if (!context.Has(Capability.NodeRemoval))
+            return $"removing a node needs protocol {Capability.NodeRemoval.Since}; finish the upgrade first";
         if (groups.Map.IsRebalancing)
             return "a rebalance is running; wait for it to end, or cancel it";
         return voters.Exists(e => (peers.Find(e.Incarnation)?.Leader ?? context.Leader).IsEligible)

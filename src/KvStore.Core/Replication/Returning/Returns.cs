@@ -98,7 +98,7 @@ public sealed class Returns
     // A return writes as much as a client could, so it must leave the next snapshot its space too.
     private bool AwaitsDiskRoom => _contents.Capacity.Disk.Own.HoldsWriters;
 
-    private bool MayLogReturn => _context.StoredProtocol.Written.Required >= ProtocolVersion.LastingFaults;
+    private bool MayLogReturn => Capability.LoggedReturns.IsIn(_context.StoredProtocol.Written.Required);
 
     // Further slices would pile up in the buffers of the log or of the peers.
     private bool IsBehind => _stream.Window.IsFull || _peers.Health.Disks.Own.Condition == DiskCondition.Full;

@@ -122,9 +122,9 @@ internal sealed class StatusBoard(
     }
 
     // An older build compares exactly, and has the earlier default unless it was given today's.
-    private WriteLimits ReportedLimits() => context.ActiveProtocol >= ProtocolVersion.LastingFaults
-        || context.Settings.NewestProtocol < ProtocolVersion.LastingFaults
-        || peers.All.Any(static peer => peer.Protocol.Newest < ProtocolVersion.LastingFaults
+    private WriteLimits ReportedLimits() => context.Has(Capability.LongValues)
+        || !Capability.LongValues.IsIn(context.Settings.NewestProtocol)
+        || peers.All.Any(static peer => !Capability.LongValues.IsIn(peer.Protocol.Newest)
             && peer.Limits.ValueBytes == WriteLimits.DefaultValueBytes)
             ? context.Settings.Limits
             : context.Settings.Limits.Compared;

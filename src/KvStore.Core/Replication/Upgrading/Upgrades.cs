@@ -67,6 +67,9 @@ public sealed class Upgrades
         || (_maps.Map.Lineage == 0 && !_context.Stage.IsServing
             && _context.Settings.Group.Name != SlotMap.DefaultGroup);
 
+    /// <summary>Whether the active protocol has a capability.</summary>
+    public bool Has(Capability capability) => capability.IsIn(Active);
+
     /// <summary>The versions that a node has reported last; null if it has not been heard.</summary>
     public ProtocolReport? Of(string name) => name == _context.Identity.Name
         ? Own

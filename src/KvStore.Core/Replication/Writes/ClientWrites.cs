@@ -59,7 +59,7 @@ public sealed partial class ClientWrites
     public bool MayStamp => _context.Reservation.MayStamp;
 
     // A voter of an older build lets values expire under an undecided renewal, so the entry must carry them.
-    private bool MayVotersDropValues => Scope.IsDrafting && _context.ActiveProtocol < ProtocolVersion.LastingFaults;
+    private bool MayVotersDropValues => Scope.IsDrafting && !_context.Has(Capability.RenewalsWithoutValues);
 
     internal bool MayStampOrExtend() => _context.Reservation.MayStampOrExtend();
 

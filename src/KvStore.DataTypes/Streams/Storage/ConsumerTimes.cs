@@ -36,7 +36,7 @@ internal readonly record struct ConsumerTimes(long SeenAtMs, long ActiveAtMs)
     public static ConsumerTimes Read(ReadOnlySpan<byte> value) =>
         new(value.Int64At(0), value.Int64At(value.Length >= MaxSize ? sizeof(long) : 0));
 
-    public static bool StoresActiveTime(ReplicaFacts replica) => replica.Protocol >= ProtocolVersion.PeerHealth;
+    public static bool StoresActiveTime(ReplicaFacts replica) => Capability.ConsumerActiveTimes.IsIn(replica.Protocol);
 
     /// <summary>The value of any restored entry, without an active time that the protocol does not allow.</summary>
     public static ReadOnlySpan<byte> Storable(ReplicaFacts replica, scoped StorageKey name, ReadOnlySpan<byte> value) =>

@@ -70,7 +70,7 @@ internal static class KvImportCommand
 
     // Until then the command could be forwarded to a node that does not know it.
     private static bool TakesDeletions(ref CommandContext context) =>
-        context.Replica.Upgrades.Active >= ProtocolVersion.AutomaticForgetting;
+        context.Replica.Upgrades.Has(Capability.ImportedDeletions);
 
     private static void Delete(ref CommandContext context)
     {

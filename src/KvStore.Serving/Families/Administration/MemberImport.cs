@@ -26,7 +26,7 @@ internal static class MemberImport
     {
         var key = StorageKey.Parse(context[2]);
         if (!MemberRun.Supports(key.Collection) || !key.Member.IsEmpty
-            || context.Replica.Upgrades.Active < ProtocolVersion.OneRedis)
+            || !context.Replica.Upgrades.Has(Capability.MemberImports))
         {
             context.Reply.Error("ERR MEMBERS needs protocol 18, and a hash, set, sorted set, list or stream"u8);
             return;

@@ -81,7 +81,7 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
             return _lastProbe;
         _lastProbe = link.NextSegment;
         transport.AppendPosition(link);
-        if (replica.Upgrades.Active >= ProtocolVersion.LastingFaults)
+        if (replica.Upgrades.Has(Capability.LinkProbes))
             Send(FrameKind.Probe, session: 0);
         return _lastProbe;
     }
@@ -291,7 +291,7 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
 
     private void SendWritten(RemoteSession session, VersionRuns written)
     {
-        if (replica.Upgrades.Active < ProtocolVersion.OneRedis)
+        if (!replica.Upgrades.Has(Capability.WrittenVersions))
             return;
         written.Write(transport.BeginFrame(FrameKind.Written, session.Id));
         transport.EndFrame(link);

@@ -237,7 +237,7 @@ internal sealed class RequestWriter(
     {
         if (context.Executor.ShowCall is null || handle.IsInOwnRound)
             return false;
-        return context.Facts.Protocol >= ProtocolVersion.LastingFaults;
+        return Capability.MonitoredCalls.IsIn(context.Facts.Protocol);
     }
 
     // A leader that has lost its role since then hands back even the commands that only prefer it.

@@ -1,40 +1,8 @@
 namespace KvStore.Core.Replication.Messages;
 
-// Comments elsewhere describe the newest protocol, but a build speaks every version from Oldest on.
-//
-// Until 16 is active:
-// * Any voter acts on the votes to forget a replica, without consensus, and that replica loses its vote. A voter that
-//   falls silent after voting is not voted against until the outcome is known (UnsettledVotes).
-// * A renewal under consensus writes its value again.
-// * There are no reports of health and no ranks. A node that reaches no leader leads itself.
-// * Older members run Akka's resolver instead of the downing rule. A broken link downs its higher end, so that they do
-//   not down everyone. A link that flaps can still cause that.
-// * MutationParts cuts large mutations between records, and until 17 also fetched entries.
-// * The caller of a blocking command answers an offer only with its next tick.
-// * Runs, JSON patches, disk reports, logged clock steps and transactions that share a request are not used.
-//
-// Until 17:
-// * A peer's delay is not judged, so only outages, losses and disks make it lag.
-// * Definitions do not travel in an entry of consensus, so only the leader that drafted a change applies it.
-// * Each group sends all its search hits at once, and every cursor keeps its rows.
-// * Linearizable reads at a follower, the floor of voters, term histories, time markers and renewal notes in snapshots
-//   are not used. Neither are runs, deferred deadlines and holds in a slot move.
-//
-// Until 18:
-// * Links use Akka.Remote's envelopes instead of frames of their own.
-// * A forwarded write does not return its versions, so a writer with NOLOOP gets needless invalidations.
-//
-// Until 19:
-// * The idle times and frequencies of restored keys are not sent (RestoredUses), so peers count those keys as new.
-// * Large mutations use Akka.Remote's envelopes instead of direct frames.
-//
-// Until 20:
-// * A node does not know what other files have left of its peers' disks. So it keeps to what is left of its own, and
-//   does not step aside for that. A restart forgets the rooms of absent peers.
-
 /// <summary>
 /// The versions of the protocol between nodes. A version names the messages, stored formats and commands that it adds,
-/// and none of them is used before it is active. CONTRIBUTING.md says how to add one.
+/// and none of them is used before it is active; see <see cref="Capability"/>. CONTRIBUTING.md says how to add one.
 /// </summary>
 public static class ProtocolVersion
 {
