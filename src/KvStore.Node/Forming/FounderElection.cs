@@ -1,5 +1,6 @@
 using System.Text;
 using KvStore.Core.Memory;
+using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Node.Forming;
 
@@ -158,7 +159,9 @@ internal sealed class FounderElection(string self, int? founders)
     {
         // Nodes on new disks count only if no address is left at which the cluster could be running.
         var present = _heard.Values.Select(static h => h.Node).Append(own).Count(node => node.Votes || isNoneRunning);
-        return present > voters / 2 ? null : $"it needs a majority of {voters} voters and sees {present}";
+        return new Voters(voters).IsMajority(present)
+            ? null
+            : $"it needs a majority of {voters} voters and sees {present}";
     }
 
     private string? ObstacleToNewDatabase(Candidate own, IReadOnlyList<string> listed, string? silent)

@@ -37,7 +37,9 @@ internal sealed record Placement(
             || (Map.Epoch == 0 && Heartbeats.Any(static c => c.Epoch > 0)))
             return null;
         if (Seen.Count == 0 && Map.Epoch == 0)
-            return WaitsForMajority && spares.Length <= Factor / 2 ? null : (spares[0], SlotMap.DefaultGroup);
+            return WaitsForMajority && !new Voters(Factor).IsMajority(spares.Length)
+                ? null
+                : (spares[0], SlotMap.DefaultGroup);
         foreach (var spare in spares)
         {
             // A node that has lost its folder is still registered, and takes its own place.

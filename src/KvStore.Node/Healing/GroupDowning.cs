@@ -47,7 +47,8 @@ internal sealed class GroupDowning(long stableAfterMs, long longestUnstableMs, I
         var groups = members.ToLookup(static m => m.Group, static m => m.IsReachable, StringComparer.Ordinal);
         return groups.Count < 2
             ? null
-            : groups.FirstOrDefault(g => !map[g.Key].Owned.IsEmpty && 2 * g.Count(static r => r) > g.Count())?.Key;
+            : groups.FirstOrDefault(g =>
+                !map[g.Key].Owned.IsEmpty && new Voters(g.Count()).IsMajority(g.Count(static r => r)))?.Key;
     }
 
     public void Tick(Cluster cluster, SlotMap map, long nowMs)

@@ -11,8 +11,8 @@ internal static class Majorities
         Math.Max(replica.Administration.LeastVoters, replica.Status.Registry.VotingNodes);
 
     /// <summary>Whether the replica hears most voters of its own group.</summary>
-    public static bool HasOwn(Replica replica) => VotersOf(replica)
-        < 2 * replica.Status.Registry.Current.Count(e => Votes(replica.Status.Registry, e) && IsHeard(replica, e));
+    public static bool HasOwn(Replica replica) => new Voters(VotersOf(replica)).IsMajority(
+        replica.Status.Registry.Current.Count(e => Votes(replica.Status.Registry, e) && IsHeard(replica, e)));
 
     /// <summary>Whether a replica has a vote, or one is reserved for its name.</summary>
     public static bool Votes(ReplicaRegistry registry, RegisteredReplica entry) =>

@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.Messages;
 using KvStore.Serving.Views;
 
 namespace KvStore.Node.Healing;
@@ -45,7 +46,8 @@ internal static class ManualDowning
     private static string? Minority(List<MemberContact> all, string noun)
     {
         var here = all.Count(static m => m.IsInContact);
-        return 2 * here > all.Count ? null : $"this node's side has only {here} of {all.Count} {noun}";
+        var isMajority = new Voters(all.Count).IsMajority(here);
+        return isMajority ? null : $"this node's side has only {here} of {all.Count} {noun}";
     }
 
     private static string Names(List<MemberContact> members) => string.Join(", ", members.Select(static m => m.Name));

@@ -1,5 +1,6 @@
 using KvStore.Commands.Views.Health;
 using KvStore.Core.Replication.Entries;
+using KvStore.Core.Replication.Messages;
 using KvStore.Node.Disk;
 
 namespace KvStore.Node.Observation;
@@ -89,7 +90,7 @@ internal static class UpkeepConcerns
         var (count, live, configured) = voters;
         var size = Math.Max(count + voters.Reserved, voters.Stored);
         var has = $"{group} has {count} {(count == 1 ? "voter" : "voters")}";
-        if (live <= size / 2)
+        if (!new Voters(size).IsMajority(live))
             return new("voters",
                 $"{group} has no majority ({live} of {size} voters), so commands above level leader fail",
                 live < count + voters.Reserved

@@ -1,5 +1,6 @@
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Leader;
+using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Serving.Views;
 
@@ -27,7 +28,8 @@ public sealed class SentinelView(Replica replica)
             return new(Master: null, nodes, votes);
         var master = nodes.FirstOrDefault(node => node.Address == last.Address) ?? last with { IsAlive = false };
         // A master that is in a minority with this node has probably been replaced.
-        return new(master.IsAlive && 2 * votes.Heard < votes.Voters ? null : master, nodes, votes);
+        var isMinority = !new Voters(votes.Voters).MeetsEveryMajority(votes.Heard);
+        return new(master.IsAlive && isMinority ? null : master, nodes, votes);
     }
 }
 

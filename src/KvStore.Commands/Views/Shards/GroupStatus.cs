@@ -64,7 +64,7 @@ public sealed record GroupStatus(GroupSlots Slots, IReadOnlyList<ShardNode> Node
 
     /// <summary>Whether it has formed and most of its nodes take writes, so it can do without the rest.</summary>
     public bool IsServedByMajority => (!Slots.Owned.IsEmpty || Slots.IsDraining)
-        && Leader is not null && Live.Count(static n => n.Is(NodeTraits.Eligible)) > Size / 2;
+        && Leader is not null && new Voters(Size).IsMajority(Live.Count(static n => n.Is(NodeTraits.Eligible)));
 
     /// <summary>The databases with keys, if this is not the group of the node that reports.</summary>
     public IReadOnlyList<DatabaseCounts> Databases => Sample?.Databases ?? [];

@@ -113,14 +113,15 @@ public sealed class ShardStatus
         {
             var first = this[Map.FirstGroup];
             var live = first.Live.Count(n => Map.Acceptors.Contains(n.ReplicaId));
-            if (Map.Acceptors.Count > 0 && live <= Map.Acceptors.Count / 2)
+            var acceptors = new Voters(Map.Acceptors.Count);
+            if (acceptors.Size > 0 && !acceptors.IsMajority(live))
             {
                 return $"group {first.Name} decides the slot map and has no majority: "
                     + $"{live} of its {Map.Acceptors.Count} voters are live";
             }
             var damaged = first.Live.Where(n => n.Is(NodeTraits.HasLostVotes) && Map.Acceptors.Contains(n.ReplicaId))
                 .Select(static n => n.Name).ToList();
-            if (live < Map.Acceptors.Count && live - damaged.Count <= Map.Acceptors.Count / 2)
+            if (live < acceptors.Size && !acceptors.IsMajority(live - damaged.Count))
             {
                 return $"group {first.Name} decides the slot map and needs all of its voters, because "
                     + $"{string.Join(", ", damaged)} accepted damage: start the others, or 'kv forget' them";

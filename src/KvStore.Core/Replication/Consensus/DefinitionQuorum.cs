@@ -103,7 +103,7 @@ internal sealed class DefinitionQuorum(ReplicaContext context, Peers peers, Elec
 
     private bool TryEnd(Confirmation confirmation)
     {
-        var needed = confirmation.Level == ConsistencyLevel.All ? electorate.Everyone : (electorate.Size / 2) + 1;
+        var needed = confirmation.Level == ConsistencyLevel.All ? electorate.Everyone : electorate.Total.Majority;
         var names = electorate.Voters.Where(v => HasConfirmed(v, confirmation)).Select(static v => v.Name).ToList();
         confirmation.IsOver = names.Count >= needed || context.ElapsedMs >= confirmation.UntilMs;
         if (confirmation.IsOver && names.Count < needed)

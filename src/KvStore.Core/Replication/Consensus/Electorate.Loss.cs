@@ -25,8 +25,8 @@ internal sealed partial class Electorate
     private bool HasConsent =>
         IsLossAccepted || registrations.Registry.Current.All(entry => entry.ReplicaId == context.Identity.ReplicaId);
 
-    private bool HasWitnesses =>
-        2 * Voters.Count(v => _gathered.TryGetValue(v.ReplicaId, out var vote) && !vote.IsDamaged) >= Voters.Count;
+    private bool HasWitnesses => new Voters(Voters.Count).MeetsEveryMajority(
+        Voters.Count(v => _gathered.TryGetValue(v.ReplicaId, out var vote) && !vote.IsDamaged));
 
     private bool HasMetAll => Array.TrueForAll(
         _everVoted, one => one.ReplicaId == context.Identity.ReplicaId || _gathered.ContainsKey(one.ReplicaId));

@@ -77,6 +77,9 @@ internal sealed partial class Electorate(
     /// <summary>How many voters there are, those included that are only said to be.</summary>
     public int Size => Math.Max(Voters.Count + _reserved, context.LeastVoters);
 
+    /// <summary>Counts the majorities of that many.</summary>
+    public Voters Total => new(Size);
+
     /// <summary>The acknowledgements that level all needs. A forgotten voter has no copy to wait for.</summary>
     public int Everyone => Math.Max(Voters.Count, context.LeastVoters);
 
@@ -260,7 +263,7 @@ internal sealed partial class Electorate(
 
     // A damaged replica may have lost writes of the current epoch, which a single peer need not have.
     private bool HasSyncedWithInstalled() => IsDamaged
-        ? 2 * _voters.Count(voter => Gathered(voter.ReplicaId)?.Epoch == _epoch) > Size
+        ? Total.IsMajority(_voters.Count(voter => Gathered(voter.ReplicaId)?.Epoch == _epoch))
         : _gathered.Keys.Any(id => Gathered(id)?.Epoch == _epoch);
 
     // An epoch that was installed under an earlier identity says nothing about the present contents.

@@ -34,7 +34,7 @@ internal sealed class Proposer(
 
     public Thrift Thrift { get; } = new();
 
-    public int Majority => (electorate.Size / 2) + 1;
+    public int Majority => electorate.Total.Majority;
 
     private IncarnationId Self => context.Identity.Incarnation;
 

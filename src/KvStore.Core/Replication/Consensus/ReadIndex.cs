@@ -53,7 +53,7 @@ public sealed class ReadIndex
 
     private IncarnationId Self => _context.Identity.Incarnation;
 
-    private int Majority => (_electorate.Size / 2) + 1;
+    private int Majority => _electorate.Total.Majority;
 
     /// <summary>Sends the next question, if <see cref="MayAsk"/>.</summary>
     public void Ask()

@@ -26,6 +26,6 @@ internal static class VoterChange
         // The worst set has every changed replica that is not synced, and none that is.
         var synced = old.Except(changed).Count(isSynced);
         var missing = old.Union(changed).Count(id => !isSynced(id));
-        return 2 * old.Count(isSynced) > old.Count && synced >= missing;
+        return new Voters(old.Count).IsMajority(old.Count(isSynced)) && synced >= missing;
     }
 }

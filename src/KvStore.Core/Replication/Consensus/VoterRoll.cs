@@ -86,7 +86,7 @@ internal sealed class VoterRoll(ReplicaContext context, Registrations registrati
             changed = changed.Shrunk();
         var size = Math.Max(left, changed.Floor.Voters > 0 ? changed.Floor.Voters : context.LeastVoters);
         // Where most were forgotten, those that come step by step are not a majority yet.
-        return left > size / 2 || left >= Registry.Current.Count(static e => e.Votes)
+        return new Voters(size).IsMajority(left) || left >= Registry.Current.Count(static e => e.Votes)
             ? null
             : $"Only {left} would remain, which is not a majority of {size} (kv.consistency.voters).";
     }
@@ -107,8 +107,8 @@ internal sealed class VoterRoll(ReplicaContext context, Registrations registrati
         && !HasPredecessor(self)
         && Registry.Current.Count(static e => e.Votes) % 2 == 0;
 
-    private bool HasMajority(Electorate electorate) => electorate.Size < 2 * electorate.Voters.Count(
-        e => (e.ReplicaId == context.Identity.ReplicaId || IsPresent(e)) && electorate.HasInstalled(e));
+    private bool HasMajority(Electorate electorate) => electorate.Total.IsMajority(electorate.Voters.Count(
+        e => (e.ReplicaId == context.Identity.ReplicaId || IsPresent(e)) && electorate.HasInstalled(e)));
 
     private bool HasPredecessor(RegisteredReplica self) => Registry.Current.Any(e => e.Votes && e.Name == self.Name);
 

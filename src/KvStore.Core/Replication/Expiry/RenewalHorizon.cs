@@ -22,7 +22,7 @@ public sealed class RenewalHorizon
     {
         var live = _peers.All.Where(peer => _peers.IsLive(peer) && !peer.Health.IsStuck).ToList();
         // The other side of a partition goes on renewing.
-        if (2 * (live.Count + 1) < _peers.Registry.Current.Count() || !TrySettle(live))
+        if (!_peers.Replicas.MeetsEveryMajority(live.Count + 1) || !TrySettle(live))
             return _settledMs;
         _candidateMs = live.Aggregate(_context.NowMs, static (least, peer) => Math.Min(least, peer.ClockMs));
         _awaited = _newWait().Of(live);

@@ -97,7 +97,7 @@ internal sealed class AbsentReplicas(
         && context.Has(Capability.AutomaticForgetting)
         && Electorate.MayVote(Electorate.Registry);
 
-    private bool IsMajority(int voters) => voters > Electorate.Size / 2;
+    private bool IsMajority(int voters) => Electorate.Total.IsMajority(voters);
 
     private bool IsHeard(ReplicaId replica) => _absences.IsHeard(replica);
 

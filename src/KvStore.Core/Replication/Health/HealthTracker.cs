@@ -182,7 +182,7 @@ public sealed class HealthTracker
         _voters.Clear();
         foreach (var voter in voters)
             _voters.Add(voter.Incarnation);
-        Needed = (size / 2) + (Votes(Self) ? 0 : 1);
+        Needed = new Voters(size).Majority - (Votes(Self) ? 1 : 0);
         foreach (var node in All)
             node.Trips?.FollowData(SentBytes, IsBusy);
         var usualMs = JudgeSelf();

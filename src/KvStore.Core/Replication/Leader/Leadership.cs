@@ -116,7 +116,7 @@ public sealed class Leadership
     public bool MayHaveWritten(IncarnationId leader, long number, ReadOnlySpan<byte> key)
     {
         var side = 1 + _peers.All.Count(peer => _peers.IsLive(peer) && peer.Leader.Leader == Self);
-        return (leader != Self && 2 * side < _peers.Registry.Current.Count())
+        return (leader != Self && !_peers.Replicas.MeetsEveryMajority(side))
             || _recent.MayTouch(leader, number, key);
     }
 

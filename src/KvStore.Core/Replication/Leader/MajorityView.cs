@@ -7,7 +7,7 @@ namespace KvStore.Core.Replication.Leader;
 public readonly record struct MajorityView(int Voters, int Heard, IncarnationId? Leader)
 {
     /// <summary>The size of a majority.</summary>
-    public int Majority => (Voters / 2) + 1;
+    public int Majority => new Voters(Voters).Majority;
 
     internal static MajorityView Of(
         ReplicaContext context, Peers peers, Elector election, IReadOnlyList<RegisteredReplica> voters, int size)
@@ -17,7 +17,8 @@ public readonly record struct MajorityView(int Voters, int Heard, IncarnationId?
         var votes = voters.Where(v => views.ContainsKey(v.Incarnation)).Select(v => views[v.Incarnation]).ToList();
         foreach (var (replica, view) in views)
         {
-            if (view.IsActive && 2 * votes.Count(vote => vote.Leader == replica && vote.Term == view.Term) > size)
+            var followers = votes.Count(vote => vote.Leader == replica && vote.Term == view.Term);
+            if (view.IsActive && new Voters(size).IsMajority(followers))
                 return new(size, votes.Count, replica);
         }
         return new(size, votes.Count, Leader: null);

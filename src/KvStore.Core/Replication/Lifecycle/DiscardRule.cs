@@ -68,5 +68,6 @@ public static class DiscardRule
     };
 
     /// <summary>Whether every majority of the voters has one of this many witnesses.</summary>
-    public static bool AreEnough(int witnesses, int voters) => witnesses > 0 && 2 * witnesses >= voters;
+    public static bool AreEnough(int witnesses, int voters) =>
+        witnesses > 0 && new Voters(voters).MeetsEveryMajority(witnesses);
 }

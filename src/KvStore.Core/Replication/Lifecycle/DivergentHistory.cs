@@ -59,5 +59,6 @@ internal static class DivergentHistory
         };
     }
 
-    private static bool IsEstablished(GenerationStanding generation) => generation.Nodes > generation.Voters / 2;
+    private static bool IsEstablished(GenerationStanding generation) =>
+        new Voters(generation.Voters).IsMajority(generation.Nodes);
 }

@@ -69,7 +69,7 @@ internal sealed class StartQuorum(ReplicaContext context, Registrations registra
         var present = votes.Count <= voters || votes.All(node => names.Contains(node.Key, StringComparer.Ordinal))
             ? names.Length
             : names.Count(name => !votes.Contains(name) || votes[name].Contains(true));
-        if (present <= voters / 2)
+        if (!new Voters(voters).IsMajority(present))
             return $"it is waiting for a majority of {voters} voters and sees {present} (kv.cluster.wait-for-majority)";
         // Incomplete contents show that a database exists, and an absent node may have a complete copy of it.
         var wouldFoundOnLeftovers = !context.Stage.IsComplete
@@ -92,6 +92,6 @@ internal sealed class StartQuorum(ReplicaContext context, Registrations registra
             .Select(static p => (p.ReplicaId, p.Name)).Append((context.Identity.ReplicaId, context.Identity.Name))
             .Where(node => voters.Exists(v => v.ReplicaId == node.ReplicaId || (v.KeepsVote && v.Name == node.Name)))
             .DistinctBy(static node => node.Name, StringComparer.Ordinal).Count();
-        return context.Stage.IsComplete && 2 * present > Math.Max(voters.Count, context.LeastVoters);
+        return context.Stage.IsComplete && new Voters(Math.Max(voters.Count, context.LeastVoters)).IsMajority(present);
     }
 }

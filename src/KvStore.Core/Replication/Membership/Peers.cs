@@ -25,6 +25,9 @@ internal sealed class Peers(ReplicaContext context)
     /// <summary>Members of the cluster beside this process, with what the cluster knows of them.</summary>
     public IReadOnlyDictionary<string, OtherMember> Members => _members;
 
+    /// <summary>All registered replicas, for rules that count those without a vote too.</summary>
+    public Voters Replicas => new(Registry.Current.Count());
+
     public bool HasMembers => _members.Count > 0;
 
     /// <summary>Whether this process is a member of the cluster that is up.</summary>

@@ -37,8 +37,12 @@ internal sealed class RemovalChecks(
             : $"no voter but {name} can lead; 'kv doctor' says why";
     }
 
-    /// <summary>Whether the voters that serve are no majority, but would be one with this replica.</summary>
-    public bool IsVoteNeeded() => 2 * electorate.Voters.Count(Serves) == electorate.Size;
+    /// <summary>Whether exactly half of the voters serve, so that they need this replica for a majority.</summary>
+    public bool IsVoteNeeded()
+    {
+        var serving = electorate.Voters.Count(Serves);
+        return electorate.Total.MeetsEveryMajority(serving) && !electorate.Total.IsMajority(serving);
+    }
 
     /// <summary>Whether every other replica serves, and knows the same voters.</summary>
     public bool AllAgree() => Awaited(static (_, _) => true) is null;

@@ -99,7 +99,7 @@ internal sealed class MapProposer(
         var acceptors = store.Map.Acceptors.Select(HolderOf)
             .Where(k => registry.Find(k) is null or { Forgotten: false } or { KeepsVote: true, Votes: true })
             .Distinct().ToArray();
-        var majority = (store.Map.Acceptors.Count / 2) + 1;
+        var majority = new Voters(store.Map.Acceptors.Count).Majority;
         if (acceptors.Count(k => Agrees(k) && !_damaged.Contains(k)) >= majority)
             return true;
         // The first map has no acceptors, and a majority of later ones may have lost their data or votes. Then all that

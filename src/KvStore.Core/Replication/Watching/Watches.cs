@@ -77,8 +77,8 @@ public sealed class Watches
                 present++;
         }
         return level > ConsistencyLevel.Leader
-            ? 2 * present <= _electorate.Size
-            : 2 * (voters.Count - present) > _electorate.Size;
+            ? !_electorate.Total.IsMajority(present)
+            : _electorate.Total.IsMajority(voters.Count - present);
     }
 
     /// <summary>A cursor that follows the log from its end, which has all of the mark.</summary>
