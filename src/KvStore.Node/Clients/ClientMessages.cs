@@ -2,17 +2,20 @@ using KvStore.Serving.Sessions;
 
 namespace KvStore.Node.Clients;
 
+/// <summary>A message that may end or resume a client's waiting command.</summary>
+internal interface IClientEvent : INoSerializationVerificationNeeded;
+
 /// <summary>
 /// A connection for which the store keeps state, such as watched keys, has ended. If this is lost, the state stays for
 /// as long as the store lives.
 /// </summary>
-internal sealed record ClientGone(ClientSession Session) : INoSerializationVerificationNeeded;
+internal sealed record ClientGone(ClientSession Session) : IClientEvent;
 
 /// <summary>
 /// A client has ended its input during a blocking command, which must stop waiting. If this is lost, the next tick
 /// notices.
 /// </summary>
-internal sealed record ClientLeft(ClientSession Session) : INoSerializationVerificationNeeded;
+internal sealed record ClientLeft(ClientSession Session) : IClientEvent;
 
 /// <summary>
 /// Asks the store to answer with <see cref="Done"/> once its peers have every write that was accepted here. A node that

@@ -96,8 +96,8 @@ internal interface IStoreLog
     {
     }
 
-    /// <summary>Takes a message of the disk, or one of the log to itself; false for any other.</summary>
-    bool Receive(object message);
+    /// <summary>Takes a message of the disk, or one of the log to itself.</summary>
+    void Receive(ILogEvent message);
 
     /// <summary>Appends the fields of INFO that only this server has.</summary>
     /// <param name="info">The section <c>persistence</c>.</param>

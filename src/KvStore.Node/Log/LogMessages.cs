@@ -2,34 +2,37 @@ using KvStore.Core.Log;
 
 namespace KvStore.Node.Log;
 
+/// <summary>A message for the store's log: a completion of the disk, or the next step of a long task.</summary>
+internal interface ILogEvent : INoSerializationVerificationNeeded;
+
 /// <summary>
 /// The store to itself while it reads its data folder: one step, so that messages in between are answered. Not lost.
 /// </summary>
-internal sealed record RecoverStep : INoSerializationVerificationNeeded
+internal sealed record RecoverStep : ILogEvent
 {
     public static readonly RecoverStep Instance = new();
 }
 
 /// <summary>The store to itself while it searches its files for a peer: the next part. Not lost.</summary>
-internal sealed record CopySearchStep : INoSerializationVerificationNeeded
+internal sealed record CopySearchStep : ILogEvent
 {
     public static readonly CopySearchStep Instance = new();
 }
 
 /// <summary>The store's timer while a snapshot is taken: one chunk. A late one only delays the snapshot.</summary>
-internal sealed record SnapshotStep : INoSerializationVerificationNeeded
+internal sealed record SnapshotStep : ILogEvent
 {
     public static readonly SnapshotStep Instance = new();
 }
 
 /// <summary>The store to itself while writers wait for a snapshot: one chunk, without the timer. Not lost.</summary>
-internal sealed record AwaitedSnapshotStep : INoSerializationVerificationNeeded
+internal sealed record AwaitedSnapshotStep : ILogEvent
 {
     public static readonly AwaitedSnapshotStep Instance = new();
 }
 
 /// <summary>The store to itself while it writes a set-aside backup: the next part. Not lost.</summary>
-internal sealed record SetAsideStep : INoSerializationVerificationNeeded
+internal sealed record SetAsideStep : ILogEvent
 {
     public static readonly SetAsideStep Instance = new();
 }
@@ -37,4 +40,4 @@ internal sealed record SetAsideStep : INoSerializationVerificationNeeded
 /// <summary>
 /// The disk to the store: a request that the store had submitted is done, or failed. Not lost while the store lives.
 /// </summary>
-internal sealed record DiskCompleted(DiskDone Done) : INoSerializationVerificationNeeded;
+internal sealed record DiskCompleted(DiskDone Done) : ILogEvent;

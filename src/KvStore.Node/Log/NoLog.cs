@@ -96,13 +96,12 @@ internal sealed class NoLog(IDisk? disk = null, SetAsideBackups? setAside = null
     public bool MayReceive(PeerMessage message) => true;
 
     /// <inheritdoc/>
-    public bool Receive(object message)
+    public void Receive(ILogEvent message)
     {
         if (message is DiskCompleted completed)
             setAside?.OnDone(completed.Done);
         else if (message is SetAsideStep)
             setAside?.Step();
-        return setAside is not null && message is DiskCompleted or SetAsideStep;
     }
 
     /// <inheritdoc/>

@@ -203,42 +203,41 @@ internal sealed partial class StoreDisk : IStoreLog
         _copySearches.Hear(message);
     }
 
-    public bool Receive(object message)
+    public void Receive(ILogEvent message)
     {
         switch (message)
         {
             case DiskCompleted { Done: { Request: KeepDamagedFiles } kept }:
                 OpenLog(_repair.OnKept(kept.Error));
                 PurgeForRepair();
-                return true;
+                break;
             case DiskCompleted { Done: { Request: ReadFile } read }:
-                return _replica.Cold.OnDone(read);
+                _replica.Cold.OnDone(read);
+                break;
             case DiskCompleted { Done: { Request: HistoryRequest } done }:
                 _retention!.Queue.OnDone(done.Error);
-                return true;
+                break;
             case DiskCompleted { Done: var done } when _repair.Record.OnDone(done):
                 Interlocked.Decrement(ref _unreadSyncs);
                 ResumeRecovery();
-                return true;
+                break;
             case DiskCompleted completed:
                 OnDone(completed.Done);
                 _history?.ListSynced();
-                return true;
+                break;
             case RecoverStep:
                 OnRecoverStep();
-                return true;
+                break;
             case CopySearchStep:
                 _copySearches.OnStep();
-                return true;
+                break;
             case SnapshotStep or AwaitedSnapshotStep:
                 _isSnapshotStepQueued &= message is SnapshotStep;
                 StepSnapshot();
-                return true;
+                break;
             case SetAsideStep:
                 _setAside.Step();
-                return true;
-            default:
-                return false;
+                break;
         }
     }
 

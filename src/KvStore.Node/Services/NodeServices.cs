@@ -109,8 +109,7 @@ internal sealed class NodeServices : IDisposable
         _node.Endpoints.Gateway is { } bound ? _node.Settings.Gateway!.AddressOf(bound) : "";
 
     /// <summary>Handles a message for one of the services; false for any other.</summary>
-    public bool Receive(object message) =>
-        Messages.Receive(message) || _links.Receive(message) || message is RoomGranted;
+    public bool Receive(object message) => Messages.Receive(message) || _links.Receive(message);
 
     /// <inheritdoc cref="KeyspaceNotifier.Receive"/>
     public void Receive(NamedMutations named, Action<Mutations> apply) => _notifier.Receive(named, apply);

@@ -19,15 +19,12 @@ internal sealed class Departure(Replica replica)
     /// <summary>Whether other nodes may still send commands to this node.</summary>
     public Func<bool> HasCallers { get; set; } = static () => false;
 
-    /// <summary>Takes the question whether the peers have all; false for any other message.</summary>
-    public bool Receive(object message, IActorRef sender)
+    /// <summary>Takes an <see cref="AwaitPeers"/>, and answers it once no peer needs this node.</summary>
+    public void Await(IActorRef sender)
     {
-        if (message is not AwaitPeers)
-            return false;
         _waiting.Add(sender);
         _askedMs ??= replica.ElapsedMs;
         Observe();
-        return true;
     }
 
     /// <summary>Answers once they have. Called with the store's timer, behind a flush.</summary>

@@ -80,25 +80,21 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
         replica.Dispose();
     }
 
-    /// <summary>Handles a message of a peer, the disk or the shard itself; false for any other.</summary>
-    public bool Receive(object message, IActorRef sender)
+    /// <summary>Applies a peer's message. Mutations that arrive here are never published again.</summary>
+    public void Receive(PeerMessage message, IActorRef sender)
     {
-        switch (message)
-        {
-            case HedgeDue:
-                _isHedgeTimed = false;
-                HedgeWhenDue();
-                return true;
-            case PeerMessage peer:
-                Peers.Learn(peer, sender);
-                log.Hear(peer);
-                // What cannot be logged is dropped. The numbers show the gap, and it is backfilled later.
-                if (log.MayReceive(peer))
-                    replica.Receive(peer);
-                return true;
-            default:
-                return log.Receive(message) || Departure.Receive(message, sender);
-        }
+        Peers.Learn(message, sender);
+        log.Hear(message);
+        // What cannot be logged is dropped. The numbers show the gap, and it is backfilled later.
+        if (log.MayReceive(message))
+            replica.Receive(message);
+    }
+
+    /// <summary>Asks further peers for the answers that are overdue.</summary>
+    public void OnHedgeDue()
+    {
+        _isHedgeTimed = false;
+        HedgeWhenDue();
     }
 
     /// <summary>Takes in a part or a probe. Returns the message that it completes; null for none.</summary>

@@ -115,41 +115,47 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
         _gate.ReturnAnnounced(shard.Log.Answerable);
     }
 
-    /// <summary>Handles a message about clients; false for any other.</summary>
-    public bool Receive(object message)
+    /// <summary>Takes in requests or replies that another node has forwarded.</summary>
+    public void Receive(LinkMessage message) => Remote.Receive(message);
+
+    /// <summary>Ends a round, which logs and publishes its writes.</summary>
+    public void EndRound()
+    {
+        shard.EndRound(Remote);
+        _hasReplicaInput = true;
+    }
+
+    /// <summary>Handles a connection that has ended, or a timer of the waiting commands.</summary>
+    public void Receive(IClientEvent message)
     {
         switch (message)
         {
             case ClientGone gone:
                 _connections.End(gone.Session);
-                return true;
+                break;
             case ClientLeft left:
                 _blocked.Check(left.Session);
-                return true;
-            case LinkMessage ofLink:
-                Remote.Receive(ofLink);
-                return true;
-            case Flush:
-                shard.EndRound(Remote);
-                _hasReplicaInput = true;
-                return true;
+                break;
             case BlockedDue:
                 _timerAtMs = long.MaxValue;
-                return true;
+                break;
             case BurstOver:
                 _memory.EndBurst(shard.Replica.ElapsedMs);
-                return true;
+                break;
             case NextSlice:
-                _isSliceQueued = false;
-                _removals.RunSlice();
-                shard.Replica.CollectTombstones();
-                _ready.GrantSlice();
-                if (_ready.NeedsSlice)
-                    QueueSlice();
-                return true;
-            default:
-                return false;
+                RunSlice();
+                break;
         }
+    }
+
+    private void RunSlice()
+    {
+        _isSliceQueued = false;
+        _removals.RunSlice();
+        shard.Replica.CollectTombstones();
+        _ready.GrantSlice();
+        if (_ready.NeedsSlice)
+            QueueSlice();
     }
 
     private void Admit(ClientBatch batch)

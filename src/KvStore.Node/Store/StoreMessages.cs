@@ -1,3 +1,5 @@
+using KvStore.Node.Clients;
+
 namespace KvStore.Node.Store;
 
 /// <summary>The store's timer, ten times a second. A late or lost one only delays its work.</summary>
@@ -10,13 +12,13 @@ internal sealed record Tick : INoSerializationVerificationNeeded
 /// The store to itself: a long command gets its next slice, after whatever is queued by then. Not lost while the store
 /// lives.
 /// </summary>
-internal sealed record NextSlice : INoSerializationVerificationNeeded
+internal sealed record NextSlice : IClientEvent
 {
     public static readonly NextSlice Instance = new();
 }
 
 /// <summary>The time of a blocking command is up. If this is lost, the next tick ends the command.</summary>
-internal sealed record BlockedDue : INoSerializationVerificationNeeded
+internal sealed record BlockedDue : IClientEvent
 {
     public static readonly BlockedDue Instance = new();
 }
@@ -25,7 +27,7 @@ internal sealed record BlockedDue : INoSerializationVerificationNeeded
 internal sealed record SettingsRead(NodeSettings Settings) : INoSerializationVerificationNeeded;
 
 /// <summary>The other connections were served after long replies, so more of those may follow.</summary>
-internal sealed record BurstOver : INoSerializationVerificationNeeded
+internal sealed record BurstOver : IClientEvent
 {
     public static readonly BurstOver Instance = new();
 }

@@ -73,7 +73,11 @@ public sealed class StoreDiskTests : NodeSpec
         }
         replica.Window.Credit.Awaited.ShouldBe(["(log)"]);
 
-        await RunUntilAsync(log, replica, () => log.Receive(SnapshotStep.Instance) && !log.IsSnapshotting);
+        await RunUntilAsync(log, replica, () =>
+        {
+            log.Receive(SnapshotStep.Instance);
+            return !log.IsSnapshotting;
+        });
         log.SnapshotError.ShouldBeNull();
         Write(log, replica);
         replica.Window.IsFull.ShouldBeFalse();
@@ -176,7 +180,8 @@ public sealed class StoreDiskTests : NodeSpec
         for (Write(log, replica); !isDone(); Write(log, replica))
         {
             log.SyncIfDue(mayBlock: false);
-            log.Receive(await ExpectMsgAsync<object>(NodeFixture.Patience));
+            if (await ExpectMsgAsync<object>(NodeFixture.Patience) is ILogEvent ofLog)
+                log.Receive(ofLog);
         }
     }
 

@@ -36,12 +36,8 @@ public sealed class NoLogTests
     }
 
     [Fact]
-    public void Every_message_of_a_peer_is_taken_in_and_none_is_the_logs_own()
-    {
+    public void Every_message_of_a_peer_is_taken_in() =>
         _log.MayReceive(new Acknowledge(new(1), new(2), 3)).ShouldBeTrue();
-        _log.Receive(RecoverStep.Instance).ShouldBeFalse();
-        _log.Receive(SnapshotStep.Instance).ShouldBeFalse();
-    }
 
     [Fact]
     public void A_snapshot_is_refused_with_the_reason_and_never_ends()
