@@ -193,11 +193,23 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
     // Its writes do not run here, so it needs no clock reservation.
     private bool IsHandedBack(ClientBatch batch) => batch.IsForwarded && shard.Replica.Disks.IsAvoided;
 
-    private bool ShowsNoData(ClientBatch batch) =>
-        (IsHandedBack(batch) && batch.Commands.Next == 0) || StatusCommands.AreAll(batch.Commands);
-
-    private static bool NeedsCopy(ClientBatch batch) =>
-        !batch.IsCopiedByCaller && !StatusCommands.AreAll(batch.Commands);
+    private ReplyFacts FactsOf(ClientBatch batch, bool isReadOnFullLog)
+    {
+        var hasSlowDisk = shard.Replica.Disks.Own.Condition != DiskCondition.Quick;
+        var awaitsCopies = _copies.MustWait || batch.OwesCopy;
+        // The other facts cannot change the result then, and most batches need not pay for them.
+        if (!hasSlowDisk && !awaitsCopies)
+            return new() { IsReadOnFullLog = isReadOnFullLog };
+        return new()
+        {
+            IsReadOnFullLog = isReadOnFullLog,
+            HasSlowDisk = hasSlowDisk,
+            IsHandedBack = IsHandedBack(batch) && batch.Commands.Next == 0,
+            IsStatusOnly = StatusCommands.AreAll(batch.Commands),
+            AwaitsCopies = awaitsCopies,
+            IsCopiedByCaller = batch.IsCopiedByCaller,
+        };
+    }
 
     private void ExtendClockReservation()
     {
@@ -226,9 +238,8 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
     private void Execute(ClientBatch batch, BatchStatus? held)
     {
         var log = shard.Log;
-        // FLUSHALL may pass a log that refuses other writes.
-        var isReadOnly = log.AnswersReads;
-        var flushed = isReadOnly ? shard.Replica.Data.FlushVersion : default;
+        var isLogFull = log.AnswersReads;
+        var flushed = isLogFull ? shard.Replica.Data.FlushVersion : default;
         var lastChange = links.LastChange;
         var status = held ?? _dispatcher.Run(batch.Commands, batch.Session);
         if (links.LastChange != lastChange)
@@ -236,16 +247,14 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
         else if (batch.Session.Announcement is { IsOver: true })
             batch.Session.Announcement = null;
         shard.Drain();
-        isReadOnly = isReadOnly && flushed == shard.Replica.Data.FlushVersion;
-        isReadOnly |= shard.Replica.Disks.Own.Condition != DiskCondition.Quick && ShowsNoData(batch);
-        var needsCopy = (_copies.MustWait || batch.OwesCopy) && !isReadOnly && NeedsCopy(batch);
-        batch.OwesCopy = needsCopy && status == BatchStatus.Suspended;
+        var wait = ReplyRule.Decide(FactsOf(batch, isLogFull && flushed == shard.Replica.Data.FlushVersion));
+        batch.OwesCopy = wait == ReplyWait.Copy && status == BatchStatus.Suspended;
         if (status == BatchStatus.Suspended)
             Park(batch);
-        else if (needsCopy)
+        else if (wait == ReplyWait.Copy)
             shard.HoldForCopy(batch, status);
         else
-            _gate.Return(batch, status, isReadOnly, log.Awaited, log.Answerable);
+            _gate.Return(batch, status, wait == ReplyWait.None, log.Awaited, log.Answerable);
         if (_removals.HasWork)
             QueueSlice();
         EndBurstSoon();
