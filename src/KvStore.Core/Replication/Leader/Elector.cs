@@ -36,14 +36,20 @@ namespace KvStore.Core.Replication.Leader;
 // reaches one more voter through it, and back when the link fails. Several such links add up. A hold-down after each
 // move would prevent that, but would also delay the moves that a healthy majority is waiting for.
 
-/// <summary>Elects the leader without a quorum. Each replica's view travels in its statuses.</summary>
-internal sealed class Elector(
-    ReplicaContext context, Peers peers, Causality causality, SyncScheduler scheduler, Connectivity links)
+/// <summary>
+/// Elects the leader without a quorum: it takes this replica through each <see cref="Role"/>. Each replica's view
+/// travels in its statuses.
+/// </summary>
+internal sealed class Elector
 {
-    private readonly HealthTracker _health = peers.Health;
-    private readonly MedianTime _median = new(context, peers);
-    private readonly Takeover _takeover = new(context, peers, causality, scheduler);
-    private readonly Hysteresis _outranked = new(context.Times.GraceMs);
+    private readonly ReplicaContext _context;
+    private readonly Peers _peers;
+    private readonly SyncScheduler _scheduler;
+    private readonly Connectivity _links;
+    private readonly MedianTime _median;
+    private readonly Candidates _candidates;
+    private readonly Takeover _takeover;
+    private readonly Hysteresis _outranked;
     private bool _isChosen;
     private long _claims;
     private long _claimedAtMs = -1;
@@ -51,61 +57,84 @@ internal sealed class Elector(
     // When this replica made its claim, or began to wait for another's.
     private long _sinceMs;
 
+    public Elector(
+        ReplicaContext context, Peers peers, Causality causality, SyncScheduler scheduler, Connectivity links)
+    {
+        (_context, _peers, _scheduler, _links) = (context, peers, scheduler, links);
+        _median = new(context, peers);
+        _candidates = new(context, peers, links, _median);
+        _takeover = new(context, peers, causality, scheduler);
+        _outranked = new(context.Times.GraceMs);
+        Demand = new(context);
+    }
+
     /// <summary>Set by the owner while the node is stopping or cannot write its log.</summary>
     public bool Declines { get; set; }
 
     /// <summary>Set while the node is being removed.</summary>
     public bool IsRetiring { get; set; }
 
-    public Demand Demand { get; } = new(context);
+    public Demand Demand { get; }
 
     /// <summary>The last follower that this replica has handed over to for its share of the load.</summary>
     public LoadMove? LastLoadMove { get; private set; }
 
-    public LeaderView View => context.Leader;
+    public LeaderView View => _context.Leader;
 
-    public bool IsClaiming => View.Leader == Self && View.Term > 0;
+    public Role Role => View switch
+    {
+        { Term: 0 } => Role.Waiting,
+        { IsActive: true } => Role.Leading,
+        _ when View.Leader == Self => Role.TakingOver,
+        _ => Role.Following,
+    };
+
+    public bool IsClaiming => View.IsClaimOf(Self);
 
     /// <summary>True if commands may run here now. After a pause, the followers may have moved on.</summary>
-    public bool IsLeading => View.IsActive && context.Stage.IsServing && !HasPaused;
+    public bool IsLeading => View.IsActive && _context.Stage.IsServing && !HasPaused;
 
     /// <summary>The peer that this replica follows; null if it leads or waits for a leader.</summary>
-    public Peer? Followed => View.Term > 0 ? peers.Find(View.Leader) : null;
+    public Peer? Followed => Role == Role.Following ? _peers.Find(View.Leader) : null;
 
     /// <summary>True if this replica's time is too far from the median of at least three.</summary>
-    public bool IsTimeOff => _median.IsOwnOff && Live.Skip(1).Any();
+    public bool IsTimeOff => _median.IsOwnOff && _candidates.Reached.Skip(1).Any();
 
     /// <summary>The majority's leader while this replica cannot reach it, and since when; otherwise null.</summary>
     public (IncarnationId Leader, long SinceMs)? OutOfReach { get; private set; }
 
-    private IncarnationId Self => context.Identity.Incarnation;
+    private IncarnationId Self => _context.Identity.Incarnation;
 
-    private long RunningMs => context.RunningMs;
+    private long RunningMs => _context.RunningMs;
 
-    private bool HasPaused => context.HasPaused && peers.HasMembers;
+    private bool HasPaused => _context.HasPaused && _peers.HasMembers;
 
-    private bool IsEligible =>
-        context.Stage.IsServing && !Declines && peers.Guard.Refusal is null && scheduler.ClockFault is null
-        && !IsRetiring && !_median.IsOwnOff;
-
-    private IEnumerable<Peer> Live => peers.All.Where(IsReached);
+    private bool IsEligible
+    {
+        get
+        {
+            if (Declines || IsRetiring)
+                return false;
+            if (_scheduler.ClockFault is not null || _median.IsOwnOff)
+                return false;
+            return _context.Stage.IsServing && _peers.Guard.Refusal is null;
+        }
+    }
 
     /// <summary>Applies the rules that depend on time, and then the others.</summary>
     /// <param name="hasPaused">Whether this is the first tick after a pause.</param>
     public void Tick(bool hasPaused)
     {
-        if (hasPaused && peers.HasMembers && IsClaiming)
+        if (hasPaused && _peers.HasMembers && IsClaiming)
             Claim();
-        links.Tick();
-        // The verdict holds for a while, or crossed statuses could keep reversing it.
-        foreach (var peer in peers.All.Where(IsDispensable))
-            peer.IgnoredUntilMs = RunningMs + context.Settings.StatusIntervalMs;
+        _links.Tick();
+        _candidates.IgnoreDispensable(IsEligible);
         Demand.Tick();
         _isChosen &= IsEligible;
         // Only another leader clears the verdict, or each failed handover would cost the grace time again.
         if (IsClaiming)
             YieldToBetter();
-        else if (View.Term > 0)
+        else if (Role == Role.Following)
             _outranked.Reset();
         Update();
     }
@@ -113,12 +142,13 @@ internal sealed class Elector(
     /// <summary>Takes in a peer's status, after the rest of the replica has.</summary>
     public void OnStatus(ReplicaStatus status)
     {
-        if (peers.Find(status.Replica) is not { } peer)
+        if (_peers.Find(status.Replica) is not { } peer)
             return;
         _median.Hear(peer, RunningMs);
         if (status.Leader.Sequence >= peer.Leader.Sequence)
             peer.Leader = status.Leader;
-        if (IsClaiming && !View.IsActive && status.Leader.Leader == Self && status.Leader.Term == View.Term)
+        var followsThisClaim = (status.Leader.Leader, status.Leader.Term) == (Self, View.Term);
+        if (Role == Role.TakingOver && followsThisClaim)
             _takeover.OnFollowed(status);
         Update();
     }
@@ -126,156 +156,177 @@ internal sealed class Elector(
     /// <summary>An operator has chosen a successor. The leader hands over if that is live and eligible.</summary>
     public void HandOver(IncarnationId successor)
     {
-        _health.Forgive(successor);
+        _peers.Health.Forgive(successor);
         _isChosen = successor == Self;
-        if (IsClaiming && IsCandidate(peers.Find(successor)))
-            Follow(successor, term: 0);
+        if (IsClaiming && _candidates.MayLead(_peers.Find(successor)))
+            Await(successor);
     }
 
     /// <summary>Applies the rules to what is known now.</summary>
     public void Update()
     {
-        _median.Update(Live);
-        var chosen = ChosenByOthers();
-        OutOfReach = chosen is { } id && !IsReached(peers.Find(id)) ? (id, OutOfReach?.SinceMs ?? RunningMs) : null;
-        if (!context.Stage.IsServing || OutOfReach is not null)
-            Follow(IncarnationId.None, term: 0);
+        _median.Update(_candidates.Reached);
+        var chosen = _candidates.ChosenByOthers();
+        NoteReach(chosen);
+        if (!_context.Stage.IsServing || OutOfReach is not null)
+            Await(IncarnationId.None);
         else if (chosen is { } leader)
-            Follow(leader, peers.Find(leader)!.Leader.Term);
+            Follow(_peers.Find(leader)!);
         else if (!IsClaiming)
             FindLeader();
         if (IsClaiming)
             Lead();
         Report(View with { IsEligible = IsEligible });
-        CorruptStateException.ThrowUnless(
-            !View.IsActive || (IsClaiming && context.Stage.IsServing),
-            "This replica leads, although it does not serve or has not claimed the role.");
-        CorruptStateException.ThrowUnless(
-            View.Term == 0 || IsClaiming || (peers.IsLive(Followed) && Claims(Followed!)),
-            "This replica follows a peer that is not alive or does not claim the role.");
+        CheckRole();
     }
 
-    // A healthy majority does without a lagging peer that it does not need. Over a lossy link, a leader may never learn
-    // that it should hand over, and would win a follower back with each message that gets through.
-    private bool IsDispensable(Peer peer)
+    private void NoteReach(IncarnationId? chosen)
     {
-        // A leader that lags is no part of a healthy majority, and the peer may be its only successor.
-        if (peer.Health.State == HealthState.Healthy || (IsClaiming && _health.Own == HealthState.Lagging))
+        if (chosen is not { } leader || _candidates.IsReached(_peers.Find(leader)))
+            OutOfReach = null;
+        else
+            OutOfReach = (leader, OutOfReach?.SinceMs ?? RunningMs);
+    }
+
+    private void CheckRole()
+    {
+        if (View.IsActive)
+        {
+            CorruptStateException.ThrowUnless(
+                IsClaiming && _context.Stage.IsServing,
+                "This replica leads, although it does not serve or has not claimed the role.");
+        }
+        else if (Role == Role.Following)
+        {
+            CorruptStateException.ThrowUnless(
+                _peers.IsLive(Followed) && Candidates.Claims(Followed!),
+                "This replica follows a peer that is not alive or does not claim the role.");
+        }
+    }
+
+    // Rules 1 and 2, for a replica that does not claim the role.
+    private void FindLeader()
+    {
+        var current = _peers.Find(View.Leader);
+        var keepsLeader = _candidates.MayFollow(current) && Candidates.Claims(current);
+        if ((keepsLeader ? current : _candidates.BestClaimant()) is { } claimant)
+        {
+            Follow(claimant);
+            return;
+        }
+        var successor = NamedSuccessor(current);
+        var candidate = successor ?? _candidates.Oldest(IsEligible);
+        var isDue = candidate == Self && MayClaimAtOnce(isNamed: successor is not null);
+        // At most one claim for each tick, so that crossed statuses cannot keep each other going.
+        if ((isDue || IsOverdue(candidate)) && _claimedAtMs != RunningMs)
+            Claim();
+        else
+            Await(candidate);
+    }
+
+    // A leader that has stepped down names its successor. A replica that waits keeps to the one that it has named.
+    private IncarnationId? NamedSuccessor(Peer? formerLeader)
+    {
+        var hasSteppedDown = Role == Role.Following && _candidates.IsReached(formerLeader);
+        var named = hasSteppedDown ? formerLeader!.Leader : View;
+        if (named.Leader == Self)
+            return named.Term == 0 ? Self : null;
+        var peer = _peers.Find(named.Leader);
+        if (!_candidates.MayLead(peer))
+            return null;
+        // Two claimants may each step down for the other. Neither is then the other's successor.
+        var awaitsSelf = peer.Leader.Term == 0 && _candidates.LooksToSelf(peer);
+        return awaitsSelf ? null : named.Leader;
+    }
+
+    // Unless the leader has just named it, a claim could take followers from a successor that is out of reach.
+    private bool MayClaimAtOnce(bool isNamed)
+    {
+        if (isNamed && Role == Role.Following)
+            return true;
+        return !_candidates.Followable.Any(_candidates.ExpectsOtherLeader);
+    }
+
+    // The candidate may still hear a leader that this replica cannot. Its own wait ends first, or all would claim the
+    // role at once, and step down for each other.
+    private bool IsOverdue(IncarnationId candidate)
+    {
+        if (Role != Role.Waiting || View.Leader == IncarnationId.None)
             return false;
-        var others = Live.Where(p => p.Health.State == HealthState.Healthy && p.Leader.Leader != peer.Replica).ToList();
-        var served = links.Of(peer.Replica)?.Coverage.CoreVoters ?? 0;
-        return _health.AreMajority(others.Select(static other => other.Replica))
-            && ((IsEligible && links.Own.Coverage.CoreVoters >= served)
-                || others.Exists(p => p.Leader.IsEligible && links.Of(p.Replica)?.Coverage.CoreVoters >= served));
+        var patienceMs = candidate == Self ? _context.Times.GraceMs : _context.Times.TimeoutMs;
+        return RunningMs - _sinceMs >= patienceMs;
+    }
+
+    // Rules 3 to 5, for a replica that claims the role.
+    private void Lead()
+    {
+        if (_candidates.BestClaimant() is { } rival && _candidates.HasBetterClaim(rival))
+            Follow(rival);
+        else if (!IsEligible && FitSuccessor() is { } successor)
+            Await(successor.Replica);
+        else if (Role == Role.TakingOver)
+            CatchUp();
+    }
+
+    private Peer? FitSuccessor()
+    {
+        // A replica that claimed the role because its candidate did not must not hand it straight back.
+        if (!_candidates.Reached.Any(_candidates.LooksToSelf))
+            return null;
+        var oldest = _peers.Find(_candidates.Oldest(isEligible: false));
+        return _candidates.MayLead(oldest) ? oldest : null;
+    }
+
+    private void CatchUp()
+    {
+        var waitedMs = RunningMs - _sinceMs;
+        var isDone = _takeover.Advance([.. _candidates.Reached], waitedMs, out var ahead);
+        // Far behind, it would lose increments by starting and block commands by waiting.
+        if (waitedMs >= _context.Times.PatienceMs && ahead.Find(_candidates.MayLead) is { } successor)
+            Await(successor.Replica);
+        else if (isDone)
+            Activate();
     }
 
     // Each move raises the leader's rank, so the moves end while the links stay as they are.
     private void YieldToBetter()
     {
-        var best = Live.Where(peer => peer.Leader.Leader == Self && IsCandidate(peer) && !peers.IsForgotten(peer))
-            .Where(peer => links.Of(peer.Replica)?.Outranks(links.Own) == true)
+        var best = _candidates.Reached.Where(MaySucceed)
+            .Where(peer => _links.Of(peer.Replica)?.Outranks(_links.Own) == true)
             .OrderBy(static peer => (peer.StartedMs, peer.Replica))
-            .MaxBy(peer => links.Of(peer.Replica)!.Value.Rank);
+            .MaxBy(peer => _links.Of(peer.Replica)!.Value.Rank);
         if (best is null)
-            _outranked.Drain(context.TickMs, context.Times.PatienceMs);
-        else
-            _outranked.Fill(context.TickMs + (_health.IsBusy ? 0 : context.PausedMs));
-        if (best is not null && _outranked.IsOn)
-            Follow(best.Replica, term: 0);
-        else if (best is null && !_isChosen)
-            YieldToClients();
+        {
+            _outranked.Drain(_context.TickMs, _context.Times.PatienceMs);
+            if (!_isChosen)
+                YieldToClients();
+            return;
+        }
+        _outranked.Fill(_context.TickMs + (_peers.Health.IsBusy ? 0 : _context.PausedMs));
+        if (_outranked.IsOn)
+            Await(best.Replica);
     }
 
-    // The load only breaks a tie of ranks. A node without a vote is often distant, and would slow commits down.
+    // The load only breaks a tie of ranks.
     private void YieldToClients()
     {
-        if (Demand.Favourite is not { } node || peers.Find(node) is not { } peer
-            || !IsCandidate(peer) || peers.IsForgotten(peer) || peer.Leader.Leader != Self || !_health.Votes(node)
-            || peer.Health.State != HealthState.Healthy || links.Of(node)?.Rank != links.Own.Rank)
+        if (Demand.Favourite is not { } node || _peers.Find(node) is not { } peer)
+            return;
+        // A node without a vote is often distant, and would slow commits down.
+        if (!MaySucceed(peer) || !_peers.Health.Votes(node))
+            return;
+        if (peer.Health.State != HealthState.Healthy || _links.Of(node)?.Rank != _links.Own.Rank)
             return;
         LastLoadMove = new(peer.Name, Demand.Percent);
-        Follow(node, term: 0);
+        Await(node);
     }
 
-    // The leader that a majority follows without this replica. Hearsay counts only for one that is out of reach.
-    private IncarnationId? ChosenByOthers()
-    {
-        if (links.MajorityLeader != IncarnationId.None)
-            return null;
-        IncarnationId? hearsay = null;
-        foreach (var peer in Live.Where(MayFollow))
-        {
-            var leader = peer.Leader.Leader;
-            if (peer.Leader.Term == 0 || leader == Self || links.Of(peer.Replica)?.MajorityLeader != leader)
-                continue;
-            if (leader == peer.Replica)
-                return leader;
-            if (!IsReached(peers.Find(leader)))
-                hearsay = leader;
-        }
-        return hearsay;
-    }
+    private bool MaySucceed(Peer peer) =>
+        _candidates.LooksToSelf(peer) && _candidates.MayLead(peer) && !_peers.IsForgotten(peer);
 
-    private void FindLeader()
-    {
-        var current = peers.Find(View.Leader);
-        if ((MayFollow(current) && Claims(current!) ? current : BestClaimant()) is { } claimant)
-        {
-            Follow(claimant.Replica, claimant.Leader.Term);
-            return;
-        }
-        // A leader that has stepped down names its successor.
-        var named = View.Term > 0 && IsReached(current) ? current!.Leader : View;
-        // Two claimants may each step down for the other. Neither is then the other's successor.
-        var isNamed = named.Leader == Self ? named.Term == 0 : MayClaim(peers.Find(named.Leader));
-        var next = isNamed ? named.Leader : Oldest();
-        // The candidate may still hear a leader that this replica cannot. Its own wait ends first, or all would claim
-        // the role at once, and step down for each other.
-        var patienceMs = next == Self ? context.Times.GraceMs : context.Times.TimeoutMs;
-        var isOverdue = View.Term == 0 && View.Leader != IncarnationId.None && RunningMs - _sinceMs >= patienceMs;
-        // A rival would take followers from a successor that is out of reach.
-        var isDue = next == Self && ((isNamed && View.Term > 0) || !Live.Where(MayFollow).Any(HasOtherCandidate));
-        // At most one claim for each tick, so that crossed statuses cannot keep each other going.
-        if ((isDue || isOverdue) && _claimedAtMs != RunningMs)
-            Claim();
-        else
-            Follow(next, term: 0);
-    }
+    private void Follow(Peer claimant) => LookTo(claimant.Replica, claimant.Leader.Term);
 
-    private bool HasOtherCandidate(Peer peer) =>
-        links.Of(peer.Replica)?.State > HealthState.Absent && peer.Leader.Leader is var other
-        && other != IncarnationId.None && other != Self && !MayFollow(peers.Find(other));
-
-    private void Lead()
-    {
-        if (BestClaimant() is { } rival && RankOf(rival).CompareTo(RankOf(Self, View, context.StartedMs)) > 0)
-            Follow(rival.Replica, rival.Leader.Term);
-        else if (!IsEligible && Oldest() is var successor && IsCandidate(peers.Find(successor)) && IsSettled)
-            Follow(successor, term: 0);
-        else if (!View.IsActive)
-            CatchUp();
-    }
-
-    // A replica that claimed the role because its candidate did not must not hand it straight back.
-    private bool IsSettled => Live.Any(peer => peer.Leader.Leader == Self);
-
-    private void CatchUp()
-    {
-        var waitedMs = RunningMs - _sinceMs;
-        var isDone = _takeover.Advance([.. Live], waitedMs, out var ahead);
-        // Far behind, it would lose increments by starting and block commands by waiting.
-        if (waitedMs >= context.Times.PatienceMs && ahead.Find(IsCandidate) is { } successor)
-            Follow(successor.Replica, term: 0);
-        else if (isDone)
-            Report(View with { IsActive = true });
-    }
-
-    // A late peer is left out only if a majority answers in time, so a slow network keeps its leader.
-    private bool IsReached(Peer? peer) =>
-        peers.IsLive(peer) && (peer!.Health.Answers || !_health.MajorityAnswers);
-
-    private bool MayFollow(Peer? peer) =>
-        IsReached(peer) && (peer!.Health.State == HealthState.Healthy || RunningMs >= peer.IgnoredUntilMs);
+    private void Await(IncarnationId candidate) => LookTo(candidate, term: 0);
 
     private void Claim()
     {
@@ -284,9 +335,12 @@ internal sealed class Elector(
         Report(View with { Leader = Self, Term = ++_claims, IsActive = false });
     }
 
-    private void Follow(IncarnationId leader, long term)
+    private void Activate() => Report(View with { IsActive = true });
+
+    private void LookTo(IncarnationId leader, long term)
     {
-        if (View.Term > 0 || View.Leader == IncarnationId.None)
+        // One wait lasts through a change of the candidate.
+        if (Role != Role.Waiting || View.Leader == IncarnationId.None)
             _sinceMs = RunningMs;
         Report(View with { Leader = leader, Term = term, IsActive = false });
     }
@@ -294,38 +348,8 @@ internal sealed class Elector(
     private void Report(LeaderView view)
     {
         if (view.Leader != View.Leader)
-            Followed?.LeftAtMs = context.ElapsedMs;
+            Followed?.LeftAtMs = _context.ElapsedMs;
         if (view != View)
-            context.Leader = view with { Sequence = View.Sequence + 1 };
+            _context.Leader = view with { Sequence = View.Sequence + 1 };
     }
-
-    private bool IsCandidate(Peer? peer) => MayFollow(peer) && peer!.Leader.IsEligible;
-
-    // Two candidates may each have found the other better connected for a moment.
-    private bool MayClaim(Peer? peer) => IsCandidate(peer) && (peer!.Leader.Term > 0 || peer.Leader.Leader != Self);
-
-    // If nobody is eligible, the oldest with the right time leads anyway, so that commands get an answer.
-    private IncarnationId Oldest() => Live.Where(MayFollow)
-        .Select(p => (Unfitness(p.Leader.IsEligible, _median.IsOff(p)), Isolation(p), p.StartedMs, Id: p.Replica))
-        .Append((Unfitness(IsEligible, _median.IsOwnOff), Isolation(peer: null), context.StartedMs, Id: Self))
-        .Min().Id;
-
-    // A peer that has not reported counts as this replica's equal.
-    private int Isolation(Peer? peer) => -(int)(links.Of(peer?.Replica ?? Self)?.State ?? _health.Own);
-
-    private static int Unfitness(bool isEligible, bool isTimeOff) => isEligible ? 0 : isTimeOff ? 2 : 1;
-
-    private Peer? BestClaimant() => Live.Where(Claims).Where(MayFollow).MaxBy(RankOf);
-
-    private (bool, int, bool, long, IncarnationId) RankOf(Peer peer) =>
-        RankOf(peer.Replica, peer.Leader, peer.StartedMs);
-
-    private (bool, int, bool, long, IncarnationId) RankOf(IncarnationId claimant, LeaderView view, long startedMs) =>
-        (links.HasMajority(claimant), FollowersOf(claimant), view.IsActive, -startedMs, claimant);
-
-    // A claimant's own count is used only while its link is up: reports from before a partition may arrive late.
-    private int FollowersOf(IncarnationId claimant) => Math.Max(
-        Live.Count(p => p.Replica != claimant && p.Leader.Leader == claimant), links.Of(claimant)?.Followers ?? 0);
-
-    private static bool Claims(Peer peer) => peer.Leader.Leader == peer.Replica && peer.Leader.Term > 0;
 }

@@ -183,7 +183,7 @@ public sealed class Leadership
                 break;
             default:
                 // It may have brought what a new leader waits for, or completed a load.
-                if (_election.View is { IsActive: false } view && (view.Term == 0 || _election.IsClaiming))
+                if (_election.Role is Role.Waiting or Role.TakingOver)
                     _election.Update();
                 break;
         }

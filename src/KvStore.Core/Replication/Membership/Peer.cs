@@ -25,9 +25,6 @@ internal sealed class Peer(IncarnationId replica, string member, HealthTracker h
 
     public PeerHealth Health => health.Of(Replica);
 
-    /// <summary>While it lags, the election does not follow it before this running time.</summary>
-    public long IgnoredUntilMs { get; set; }
-
     /// <summary>When this replica last stopped following it, in elapsed time; null if it never has.</summary>
     public long? LeftAtMs { get; set; }
 

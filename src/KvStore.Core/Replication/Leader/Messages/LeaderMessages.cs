@@ -7,7 +7,11 @@ namespace KvStore.Core.Replication.Messages;
 /// <param name="IsActive">True if it is the leader and has caught up.</param>
 /// <param name="IsEligible">True if it serves, accepts writes and is not stopping.</param>
 public readonly record struct LeaderView(
-    long Sequence, IncarnationId Leader, long Term, bool IsActive, bool IsEligible);
+    long Sequence, IncarnationId Leader, long Term, bool IsActive, bool IsEligible)
+{
+    /// <summary>Whether it shows a claim of that replica: the replica's own, or one that it follows.</summary>
+    public bool IsClaimOf(IncarnationId replica) => Leader == replica && Term > 0;
+}
 
 /// <summary>
 /// An operator asks the leader to hand over, and all replicas to trust the successor. If it is lost, the operator sees
