@@ -34,9 +34,9 @@ public sealed class Returns
     private readonly Contents _contents;
     private readonly MutationStream _stream;
     private readonly ClientWrites _writes;
+    private readonly MergeFloor _floor;
     private MergeRun? _run;
     private long _nextSliceMs;
-    private long? _waitsSinceMs;
     private ulong _stampedClock;
 
     internal Returns(
@@ -50,6 +50,7 @@ public sealed class Returns
     {
         (_context, _peers, _contents, _stream, _writes) = (context, peers, contents, stream, writes);
         Held = new(context, new(context, tier), contents.LoadLimit);
+        _floor = new(context, peers, stream.Origins);
         (Rebuild, Uncopied) = (rebuild, new(context, peers, stream));
     }
 
@@ -99,6 +100,8 @@ public sealed class Returns
     private bool AwaitsDiskRoom => _contents.Capacity.Disk.Own.HoldsWriters;
 
     private bool MayLogReturn => Capability.LoggedReturns.IsIn(_context.StoredProtocol.Written.Required);
+
+    private bool IsSliceDue => _context.ElapsedMs >= _nextSliceMs;
 
     // Further slices would pile up in the buffers of the log or of the peers.
     private bool IsBehind => _stream.Window.IsFull || _peers.Health.Disks.Own.Condition == DiskCondition.Full;
@@ -163,7 +166,8 @@ public sealed class Returns
     /// <summary>The keyspace is discarded, with whatever was merged into it.</summary>
     internal void OnRebuild()
     {
-        (_run, _waitsSinceMs) = (null, null);
+        _run = null;
+        _floor.Reset();
         foreach (var each in Held.All.ToList())
         {
             if (each.Item.Obstacle != MergeObstacle.None)
@@ -198,11 +202,15 @@ public sealed class Returns
         }
         if (AwaitsDiskRoom)
             return null;
-        if (_context.ElapsedMs < _nextSliceMs || !_peers.Registrations.IsRegistered || !_writes.MayStampOrExtend()
-            || (_run ??= Start(next, map)) is not { } run || _context.ElapsedMs < _nextSliceMs)
+        if (!IsSliceDue || !_peers.Registrations.IsRegistered || !_writes.MayStampOrExtend())
+            return null;
+        _run ??= Start(next, map);
+        // The start of a large atomic merge takes the place of a slice.
+        if (_run is not { } run || !IsSliceDue)
             return null;
         _nextSliceMs = _context.ElapsedMs + SliceIntervalMs;
-        if (!run.IsOver && !(run.HasBegun && IsBehind) && Memory.AdmitMerge(MergeRun.BytesPerSlice))
+        var awaitsReaders = run.HasBegun && IsBehind;
+        if (!run.IsOver && !awaitsReaders && Memory.AdmitMerge(MergeRun.BytesPerSlice))
             run.WriteSlice(_stream, _writes.Scope, _context.LongestAtomicBytes);
         _stampedClock = run.Merge.Clock;
         if (!run.IsOver || !Held.TrySetAsidePart(next, run.Merge.Undecided))
@@ -274,16 +282,21 @@ public sealed class Returns
             UnreplicatedFlush = _contents.Keyspace.FlushVersion;
             _stream.Definitions.RevokeIndexDrops();
         }
-        var obstacle =
-            !MayLogReturn ? MergeObstacle.OldProtocol
-            : isFlushed ? MergeObstacle.Flush
-            : !unreplicated.AreExact ? MergeObstacle.UnknownCutoff
-            // The records after the damage may have deleted some of them.
-            : _context.Stage.Salvage is not null ? MergeObstacle.UnknownCutoff
-            : MergeObstacle.None;
+        var obstacle = FindObstacle(isFlushed, unreplicated.AreExact);
         var id = _context.Identity.ReplicaId;
         var item = new ReturnItem(id, Pages: 0, cutoffs.Seen, cutoffs.Own, ReturnPhase.Loading, obstacle);
         Held.Hold(item, writes, unreplicated.OutlineBytes);
+    }
+
+    private MergeObstacle FindObstacle(bool isFlushed, bool areCutoffsExact)
+    {
+        if (!MayLogReturn)
+            return MergeObstacle.OldProtocol;
+        if (isFlushed)
+            return MergeObstacle.Flush;
+        // The records after the damage may have deleted some of them.
+        var isDamaged = _context.Stage.Salvage is not null;
+        return areCutoffsExact && !isDamaged ? MergeObstacle.None : MergeObstacle.UnknownCutoff;
     }
 
     // Giving up is safe only where FindOutline can set the keyspace aside instead.
@@ -314,7 +327,7 @@ public sealed class Returns
             Held.Enter(next, ReturnPhase.Saving);
             return null;
         }
-        if (FindFloor() is not { } floor)
+        if (_floor.Find(_stampedClock) is not { } floor)
             return null;
         if (next.Item.Phase == ReturnPhase.Loading && next.Writes.Any(write => MayHaveMoved(write, map)))
         {
@@ -362,49 +375,7 @@ public sealed class Returns
         _contents.Keyspace.Pins.PlaceOf(write.Name.Span) is var place
         && (write.Cause.Clock <= map.Clock || !_contents.Owned.Contains(place) || map.Fenced.Contains(place));
 
-    // No watermark is above this clock. Without a report from every replica, only the present clock is such a bound.
-    private ulong? FindFloor()
-    {
-        var reports = _peers.Registrations.AgreedReports() is { } all && all.TrueForAll(static r => r.Status.Complete)
-            ? all
-            : null;
-        var patienceMs = _peers.All.Any(peer => MayMergeFirst(peer) && !IsDeaf(peer)) ? _context.Settings.SilenceMs
-            : reports is null && Majority(_peers.Registry).TrueForAll(IsHeard)
-                && !_peers.All.Any(peer => IsDeaf(peer) || IsSlow(peer))
-                ? _context.Settings.RequestTimeoutMs
-            : 0;
-        if (_context.ElapsedMs < (_waitsSinceMs ??= _context.ElapsedMs) + patienceMs)
-            return null;
-        return reports?.Select(static r => r.Status.CollectedClock)
-            .Append(_context.Watermark.Clock).Append(_stampedClock).Max() ?? _context.Clock.Last;
-    }
-
     // Its node is back as another replica, which may be waiting for this one to stop serving.
     private bool HasLostData(RegisteredReplica entry) =>
         _peers.All.Any(other => other.Name == entry.Name && !other.Complete && other.Health.IsHeard);
-
-    private bool IsHeard(RegisteredReplica entry) => _peers.Find(entry.Incarnation) is { } one && one.Health.IsHeard;
-
-    // It reports a registry only once that is synced, but sends its receipts at once.
-    private static bool IsSlow(Peer peer) => peer.Health.Disk is { Condition: not DiskCondition.Quick };
-
-    // It hears none of those that have this registry, so it is as far from agreeing as a silent peer.
-    private bool IsDeaf(Peer peer) =>
-        _peers.Registrations.ReportOf(peer.ReplicaId)?.Status.Unheard is { Count: > 0 } unheard
-        && _peers.Serving().Where(p => _peers.Registrations.IsAgreed(p.Replica)).ToList() is { Count: > 0 } agreed
-        && agreed.TrueForAll(other => unheard.Contains(other.Replica));
-
-    // Replicas that return together merge in the order in which they have loaded.
-    private bool MayMergeFirst(Peer peer)
-    {
-        var registry = _peers.Registry;
-        if (!peer.Health.IsHeard || registry.FindCurrent(peer.Replica) is not { } entry || !_peers.Serving().Any())
-            return false;
-        return peer.Ready
-            ? (!_peers.Registrations.IsAgreed(peer.Replica) && !IsSlow(peer)) || MergeReceipt.In(registry).Any(
-                receipt => receipt.Last.Incarnation == peer.Replica
-                    && _stream.Origins.AppliedOf(peer.Replica) < receipt.Number)
-            : !peer.Health.IsStuck && (!entry.Complete
-                || RegisteredReplica.ByAge.Compare(entry, registry.Find(_context.Identity.ReplicaId)) < 0);
-    }
 }
