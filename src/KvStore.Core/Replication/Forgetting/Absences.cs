@@ -34,42 +34,73 @@ internal sealed class Absences(
         var (registry, synced) = (registrations.Registry, origins.Synced);
         // Collection needs one registry on all replicas at once, and a crash loop keeps changing it.
         var awaitsRegistry = tombstones.HasAny && registrations.AgreedReports(orRelayed: true) is null;
-        _agreedMs = awaitsRegistry ? _agreedMs : context.ElapsedMs;
+        if (!awaitsRegistry)
+            _agreedMs = context.ElapsedMs;
         foreach (var id in _all.Keys.Where(id => registry.Find(id) is not { Forgotten: false }))
             _all.Remove(id);
         foreach (var entry in registry.Current.Where(e => e.ReplicaId != context.Identity.ReplicaId))
         {
             if (!_all.TryGetValue(entry.ReplicaId, out var absence))
                 _all[entry.ReplicaId] = absence = new();
-            var (isHeard, status) = (IsHeard(entry.ReplicaId), registrations.ReportOf(entry.ReplicaId)?.Status);
-            absence.SilentMs = isHeard && !HasStoppedLoading(entry) ? 0 : absence.SilentMs + passedMs;
-            var isStuck = peers.All.Any(peer => peer.ReplicaId == entry.ReplicaId && peer.Health.IsStuck);
-            absence.StuckMs = isStuck ? absence.StuckMs + passedMs : 0;
-            if (!tombstones.HasAny || Covers(status?.Synced ?? VersionVector.Empty, absence.Target))
-                (absence.Target, absence.TargetMs, absence.StalledMs) = (synced, context.ElapsedMs, 0);
-            else if (tombstones.IsSpent || (isHeard && !IsLoading(entry)))
-                absence.StalledMs += passedMs;
-            if (absence.Process.Id != entry.Incarnation)
-                absence.Process = (entry.Incarnation, context.ElapsedMs);
-            // A crash loop may let this replica agree for a moment, and another one never.
-            if (tombstones.IsSpent
-                && (!isHeard || context.ElapsedMs - absence.Process.SinceMs < context.Times.PatienceMs))
-                absence.DisagreedMs += passedMs;
-            else if (!awaitsRegistry || !tombstones.IsSpent)
-                absence.DisagreedMs = tombstones.IsSpent ? Math.Max(0, absence.DisagreedMs - passedMs) : 0;
-            else if (registrations.Synced.Hash == registry.Hash && !registrations.IsAgreed(entry.Incarnation))
-                absence.DisagreedMs += passedMs;
+            CountSilence(absence, entry, passedMs);
+            CountStall(absence, entry, passedMs, synced);
+            CountDisagreement(absence, entry, passedMs, awaitsRegistry);
         }
     }
 
+    private IEnumerable<Peer> ProcessesOf(RegisteredReplica entry) =>
+        peers.All.Where(peer => peer.ReplicaId == entry.ReplicaId);
+
+    private void CountSilence(Absence absence, RegisteredReplica entry, long passedMs)
+    {
+        var isThere = IsHeard(entry.ReplicaId) && !HasStoppedLoading(entry);
+        absence.SilentMs = isThere ? 0 : absence.SilentMs + passedMs;
+        var isStuck = ProcessesOf(entry).Any(static peer => peer.Health.IsStuck);
+        absence.StuckMs = isStuck ? absence.StuckMs + passedMs : 0;
+    }
+
+    private void CountStall(Absence absence, RegisteredReplica entry, long passedMs, VersionVector synced)
+    {
+        var theirs = registrations.ReportOf(entry.ReplicaId)?.Status.Synced ?? VersionVector.Empty;
+        if (!tombstones.HasAny || Covers(theirs, absence.Target))
+        {
+            (absence.Target, absence.TargetMs, absence.StalledMs) = (synced, context.ElapsedMs, 0);
+            return;
+        }
+        var couldSync = IsHeard(entry.ReplicaId) && !IsLoading(entry);
+        if (tombstones.IsSpent || couldSync)
+            absence.StalledMs += passedMs;
+    }
+
+    private void CountDisagreement(Absence absence, RegisteredReplica entry, long passedMs, bool awaitsRegistry)
+    {
+        if (absence.Process.Id != entry.Incarnation)
+            absence.Process = (entry.Incarnation, context.ElapsedMs);
+        if (!tombstones.IsSpent)
+        {
+            absence.DisagreedMs = 0;
+            return;
+        }
+        // A crash loop may let this replica agree for a moment, and another one never.
+        var hasJustStarted = context.ElapsedMs - absence.Process.SinceMs < context.Times.PatienceMs;
+        if (hasJustStarted || !IsHeard(entry.ReplicaId))
+            absence.DisagreedMs += passedMs;
+        else if (!awaitsRegistry)
+            absence.DisagreedMs = Math.Max(0, absence.DisagreedMs - passedMs);
+        else if (LacksSyncedRegistry(entry))
+            absence.DisagreedMs += passedMs;
+    }
+
+    private bool LacksSyncedRegistry(RegisteredReplica entry) =>
+        registrations.Synced.Hash == registrations.Registry.Hash && !registrations.IsAgreed(entry.Incarnation);
+
     // It may never serve, so it is waited for no longer than a dead one.
-    private bool HasStoppedLoading(RegisteredReplica entry) => peers.All.Any(peer => peer.ReplicaId == entry.ReplicaId
-        && context.ElapsedMs - peer.StoppedLoadingMs < context.Times.TimeoutMs);
+    private bool HasStoppedLoading(RegisteredReplica entry) =>
+        ProcessesOf(entry).Any(peer => context.ElapsedMs - peer.StoppedLoadingMs < context.Times.TimeoutMs);
 
     // A load may take long, and reports nothing as synced. A replica that stores the registry has a working disk.
-    private bool IsLoading(RegisteredReplica entry) => peers.All.Any(
-        peer => peer.ReplicaId == entry.ReplicaId && !peer.Ready
-            && (peer.Replica != entry.Incarnation || registrations.IsAgreed(peer.Replica)));
+    private bool IsLoading(RegisteredReplica entry) => ProcessesOf(entry).Where(static peer => !peer.Ready)
+        .Any(peer => peer.Replica != entry.Incarnation || registrations.IsAgreed(peer.Replica));
 
     // Nobody may be able to supply the last mutations of an origin that is gone.
     private bool Covers(VersionVector synced, VersionVector target) =>

@@ -106,13 +106,19 @@ internal sealed class AbsentReplicas(
         var (settings, silentMs) = (context.Settings, _absences.SilentMs(entry.ReplicaId));
         if (silentMs >= context.Times.TimeoutMs && HasSuccessor(entry))
             return true;
+        if (_unsettled.MayHaveActed(entry.ReplicaId))
+            return false;
+        if (silentMs >= settings.ForgetAfterMs)
+            return true;
         var absentMs = Math.Max(silentMs, UsesConsensus ? _absences.StalledMs(entry.ReplicaId) : 0);
-        return !_unsettled.MayHaveActed(entry.ReplicaId)
-            && (silentMs >= settings.ForgetAfterMs
-                || (absentMs >= ReplaceAfterMs && settings.ForgetAfterMs == ReplicaSettings.WhenNeeded && IsAwaited())
-                || (absentMs >= PatienceMs(entry) && tombstones.IsSpent)
-                // A replica that is only behind ends the wait sooner by catching up than by loading again.
-                || (Math.Max(silentMs, _absences.StuckMs(entry.ReplicaId)) >= settings.SilenceMs && AreSlotsWaiting()));
+        if (tombstones.IsSpent && absentMs >= PatienceMs(entry))
+            return true;
+        var mayReplace = settings.ForgetAfterMs == ReplicaSettings.WhenNeeded && absentMs >= ReplaceAfterMs;
+        if (mayReplace && IsAwaited())
+            return true;
+        // A replica that is only behind ends the wait sooner by catching up than by loading again.
+        var haltedMs = Math.Max(silentMs, _absences.StuckMs(entry.ReplicaId));
+        return haltedMs >= settings.SilenceMs && AreSlotsWaiting();
     }
 
     // A node that was just forgotten may have returned before the others could collect enough. A collection that
