@@ -38,12 +38,7 @@ internal sealed class Bootstrap(
             return;
         if (!context.Settings.MergesOnReturn && !context.Stage.IsRecovering)
             returns.Abandon(MergeObstacle.Setting);
-        if (!peers.IsSelfUp
-            || context.Stage.IsRecovering
-            || returns.Held.BlocksLoading
-            || context.Stage.IsSettingAside)
-            return;
-        if (context.Stage is { IsDisputed: true, IsComplete: true })
+        if (!peers.IsSelfUp || MustKeepContents())
             return;
         // It neither loads nor registers again, so the group goes on without it.
         if (context.Stage.HasStoppedLoading && peers.Serving().Any())
@@ -51,20 +46,13 @@ internal sealed class Bootstrap(
             _target = null;
             return;
         }
-        // The minority that serves may be the sick part. The rest of its writes then arrive as after a partition.
-        // A repair needs all of them first, and so does a merge, which could overwrite them.
-        if (_target is var (chosen, _) && _quorum.IsMajorityHeldUpBy(chosen)
-            && context.Stage is { NeedsDonor: false, HasUnmergedWrites: false })
+        if (MayServeWithoutDonor())
             BecomeReady();
         if (context.Stage.IsServing || receiver.SyncSession is not null)
             return;
         if (ChooseDonor() is { } donor)
             LoadFrom(donor);
-        else if (context.Stage.NeedsDonor)
-            AwaitMajority("its data folder is damaged, and no peer serves to repair it from");
-        else if (returns.AwaitsMajority)
-            AwaitMajority(MajorityOutOfReach);
-        else if (_quorum.FindObstacle(status.Entries) is { } obstacle)
+        else if (FindObstacleToServingFirst() is { } obstacle)
             AwaitMajority(obstacle);
         else if (IsFirstToServe() && (context.Reservation.MayStampOrExtend() || MayServeReads()))
             BeginAlone();
@@ -105,6 +93,32 @@ internal sealed class Bootstrap(
         peers.Guard.Check();
         status.Send();
         status.Publish();
+    }
+
+    // The keyspace is still being read or saved, or an operator must choose between it and the peers'.
+    private bool MustKeepContents()
+    {
+        if (context.Stage.IsRecovering || context.Stage is { IsDisputed: true, IsComplete: true })
+            return true;
+        return returns.Held.BlocksLoading || context.Stage.IsSettingAside;
+    }
+
+    // The minority that serves may be the sick part. The rest of its writes then arrive as after a partition.
+    private bool MayServeWithoutDonor()
+    {
+        // A repair needs all of them first, and so does a merge, which could overwrite them.
+        if (context.Stage is not { NeedsDonor: false, HasUnmergedWrites: false })
+            return false;
+        return _target is var (donor, _) && _quorum.IsMajorityHeldUpBy(donor);
+    }
+
+    private string? FindObstacleToServingFirst()
+    {
+        if (context.Stage.NeedsDonor)
+            return "its data folder is damaged, and no peer serves to repair it from";
+        if (returns.AwaitsMajority)
+            return MajorityOutOfReach;
+        return _quorum.FindObstacle(status.Entries);
     }
 
     // The values that they have replaced are gone, so dropping them takes a rebuild.
@@ -165,8 +179,7 @@ internal sealed class Bootstrap(
     /// </summary>
     private void CatchUp(Peer donor)
     {
-        if (_target is not var (chosen, applied) || peers.Find(chosen.Replica) != chosen || !chosen.Ready
-            || !peers.IsReachable(chosen) || !chosen.Health.IsHeard || (chosen.Health.IsStuck && !donor.Health.IsStuck))
+        if (_target is not var (chosen, applied) || !CanStillDonate(chosen, rival: donor))
             _target = (donor, applied = donor.Vector);
         if (stream.Origins.Vector().Covers(applied))
         {
@@ -181,6 +194,15 @@ internal sealed class Bootstrap(
         stream.Backfills.RequestAll();
     }
 
+    private bool CanStillDonate(Peer chosen, Peer rival)
+    {
+        if (peers.Find(chosen.Replica) != chosen || !chosen.Ready)
+            return false;
+        if (!peers.IsReachable(chosen) || !chosen.Health.IsHeard)
+            return false;
+        return !chosen.Health.IsStuck || rival.Health.IsStuck;
+    }
+
     private Peer? ChooseDonor() =>
         peers.Serving()
             .Where(p => HoldsCollected(p) && !IsLeftOut(p) && (!context.Stage.IsComplete || p.Health.IsHeard))
@@ -193,6 +215,9 @@ internal sealed class Bootstrap(
             .ThenBy(p => context.NowMs - p.StartedMs < context.Settings.SilenceMs)
             .ThenBy(static p => p.Member, StringComparer.Ordinal)
             .FirstOrDefault();
+
+    private bool HasUsableContents(Peer peer) =>
+        !peers.HasDivergentHistory(peer) && HoldsCollected(peer) && !IsLeftOut(peer);
 
     // One that serves a keyspace which lacks what was collected here gives that up as soon as another serves.
     private bool HoldsCollected(Peer peer) =>
@@ -213,11 +238,9 @@ internal sealed class Bootstrap(
     private bool HasNothingToGive(string member, OtherMember state)
     {
         var peer = peers.All.FirstOrDefault(p => p.Member == member);
-        var isLoadingToo = state.Reachable
-            && peer is not null
-            && (!peer.Ready || peers.HasDivergentHistory(peer) || !HoldsCollected(peer) || IsLeftOut(peer));
+        var cannotDonate = peer is not null && !(peer.Ready && HasUsableContents(peer));
         var silentMs = Math.Min(peer?.Health.StatusAgeMs ?? long.MaxValue, context.ElapsedMs - state.SinceMs);
-        return isLoadingToo || silentMs >= context.Settings.SilenceMs;
+        return (state.Reachable && cannotDonate) || silentMs >= context.Settings.SilenceMs;
     }
 
     /// <summary>
@@ -229,7 +252,7 @@ internal sealed class Bootstrap(
     private bool IsFirstToServe()
     {
         var better = peers.All
-            .Where(p => peers.IsReachable(p) && !peers.HasDivergentHistory(p) && HoldsCollected(p) && !IsLeftOut(p))
+            .Where(p => peers.IsReachable(p) && HasUsableContents(p))
             .Count(p => (p.Complete, p.Entries, context.Identity.Incarnation)
                 .CompareTo((context.Stage.IsComplete, status.Entries, p.Replica)) >= 0);
         return (better == 0 && peers.Members.All(m => HasNothingToGive(m.Key, m.Value)))
