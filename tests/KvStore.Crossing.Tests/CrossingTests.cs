@@ -73,14 +73,15 @@ public sealed class CrossingTests(ITestOutputHelper output)
     /// <c>KV_CROSSING_SEEDS</c> is their number from <c>KV_SEED</c> on, or a list with commas. The default ones rename
     /// a huge key, replay patched documents, return with much data, and fill a disk in several ways. They must find
     /// this test's mutants. Those of the second line shrink a minority's disk and a single node's, and bring a small
-    /// node back from a partition, from a kill without a disk, and to hot data beside its cold values.
+    /// node back from a partition, from a kill without a disk, and to hot data beside its cold values. The last
+    /// moves a hash of cold values.
     /// </summary>
     public static TheoryData<int> Seeds => Environment.GetEnvironmentVariable("KV_CROSSING_SEEDS") switch
     {
         null or "" =>
         [
             6, 26, 50, 436, 1110, 1124, 3041, 3130, 8031, 8082,
-            2, 57, 211, 87, 20090,
+            2, 57, 211, 87, 20090, 22113,
         ],
         var list when list.Contains(',') => [.. list.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(Number)],
         var count => [.. Enumerable.Range(TestSeed.Value, Number(count))],

@@ -129,7 +129,7 @@ internal sealed class KeyEncoder(Contents contents, ChangedKeys changes, Deferre
             return;
         }
         var page = PageOf(members, transfer, cursor, from, size);
-        while (size > 1 && SizeOf(page, key) > PageBytes)
+        while (size > 1 && IsTooLarge(page, key))
             page = PageOf(members, transfer, cursor, from, size /= 2);
         var owner = StorageKey.Parse(key);
         var isDeferred = deferred.Contains(key);
@@ -169,12 +169,17 @@ internal sealed class KeyEncoder(Contents contents, ChangedKeys changes, Deferre
         return members.Forward(first, end - first);
     }
 
-    private static long SizeOf(MemberList.Enumerator page, byte[] key)
+    // It stops early, because each cold value that it measures is read into memory.
+    private static bool IsTooLarge(MemberList.Enumerator page, byte[] key)
     {
         var bytes = 0L;
         foreach (var member in page)
+        {
             bytes += key.Length + member.Name.Length + member.Value.Length;
-        return bytes;
+            if (bytes > PageBytes)
+                return true;
+        }
+        return false;
     }
 
     private void AddRuns(ReadOnlySpan<byte> prefix, KeyType type, MemberList.Enumerator page)
