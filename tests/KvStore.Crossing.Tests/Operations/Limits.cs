@@ -116,6 +116,9 @@ internal sealed record Absence(int Node, bool IsCutOff, bool IsBrief, Request Me
     /// <summary>A load that ignores the node's limits reaches them in this time.</summary>
     private static readonly TimeSpan LoadTime = TimeSpan.FromSeconds(30);
 
+    /// <summary>A node binds its peers only once its first reports have reached them.</summary>
+    private static readonly TimeSpan ReportTime = TimeSpan.FromSeconds(2);
+
     public override IEnumerable<string> Features => base.Features.Concat(Meanwhile.Features);
 
     public override void Run(Trial trial)
@@ -158,6 +161,8 @@ internal sealed record Absence(int Node, bool IsCutOff, bool IsBrief, Request Me
             : $"n{Node + 1} neither has the data nor answers LOADING");
         new Flush(peer, Database: null).Run(trial);
         deployment.Aside = null;
+        deployment.Settle();
+        deployment.Site.Hold(ReportTime);
 
         bool IsLoading() => deployment.Call(Node, "DBSIZE").Text!.StartsWith("LOADING", StringComparison.Ordinal);
 

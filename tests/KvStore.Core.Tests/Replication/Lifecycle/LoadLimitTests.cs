@@ -57,12 +57,12 @@ public sealed class LoadLimitTests
     public void A_full_node_takes_the_deletions_first_and_claims_nothing_that_it_has_left_out()
     {
         using var stage = Stage(with: static s => s with { BacklogBytes = MiB, AntiEntropyIntervalMs = 0 });
-        // The tag {a} is in one of the last partitions, and {b} in one of the first.
+        // The tag {a} is in one of the last partitions, so the session meets most new keys before the deletions.
         Fill(stage, stage.Nodes[0], "{a}", 3_500);
         var small = RestartAfter(stage, () =>
         {
             Delete(stage, "{a}", 3_500);
-            Fill(stage, stage.Nodes[0], "{b}", 3_500);
+            Fill(stage, stage.Nodes[0], "b", 3_500);
         }, runMs: 0);
 
         PeakUntil(stage, small, () => small.Ready).ShouldBeLessThan(LimitBytes);
