@@ -86,8 +86,19 @@ internal sealed class UpgradesAreSafe(RunView view) : Invariant(view)
             if (peers.Count > 0
                 && peers.TrueForAll(p => p.Status.Registry.Find(replica.Status.ReplicaId) is { Forgotten: false })
                 && replica.Upgrades.Own.Required < New
-                && IsIntact(machine))
+                && IsIntact(machine)
+                && IsKnown(machine, first.Process!))
                 FailUnlessForked($"{first} activated protocol {New} while {machine} could go back", machine.Group);
         }
+    }
+
+    // Nothing records a group before the slot map does. After a restart, it joins like a new one.
+    private bool IsKnown(Machine machine, NodeProcess to)
+    {
+        var groups = to.LastReplica!.Groups;
+        var isKnown = groups.Name == machine.Group
+            || groups.Map.Groups.Any(group => group.Name == machine.Group)
+            || to.Membership.State.Members.Any(member => member.Address.Host == machine.Name);
+        return !Omit(isKnown ? null : "absent groups that are not in the slot map");
     }
 }
