@@ -1,3 +1,5 @@
+using KvStore.Core.Log;
+using KvStore.Core.Log.Reading;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
@@ -8,6 +10,8 @@ namespace KvStore.Core.TestKit;
 /// <content>The disks of its replicas.</content>
 internal sealed partial class ReplicaCluster
 {
+    private const int RollbackItemsPerTurn = 50;
+
     private long _latestClockMs;
 
     /// <summary>What a start of a replica would take in: its snapshot and its log.</summary>
@@ -30,6 +34,33 @@ internal sealed partial class ReplicaCluster
         if ((replica.Persistence.IsDurable || replica.Administration.Settings.HasSetAsideFolder)
             && _disks.TryGetValue(replica.Incarnation, out var disk))
             disk.Shelf.AfterTurn(replica, () => SetsAside(replica), _latestClockMs);
+    }
+
+    // One step in each turn, so that faults can come between them.
+    private void StepRollback(Replica replica)
+    {
+        var rollback = replica.Persistence.Rollback;
+        if (rollback.IsDue && _disks.TryGetValue(replica.Incarnation, out var disk) && !IsSnapshotting(replica))
+            rollback.Step(RollbackItemsPerTurn, () => new ItemReader([.. disk.Items]));
+    }
+
+    /// <summary>Counts its budget in items.</summary>
+    private sealed class ItemReader(List<LogItem> items) : IFolderReader
+    {
+        private int _next;
+
+        public int Gaps => 0;
+
+        public bool Step(int byteBudget, ILogSink sink)
+        {
+            for (var left = byteBudget; left > 0 && _next < items.Count; left--)
+                ((LogItemSink)sink).Apply(items[_next++]);
+            return _next == items.Count;
+        }
+
+        public void Dispose()
+        {
+        }
     }
 
     /// <summary>What a process has written, how much of it a power cut leaves, and what it has said of that.</summary>

@@ -202,6 +202,7 @@ internal sealed partial class ReplicaCluster : IDisposable
             Sync(replica, lags: false);
         }
         act(replica);
+        StepRollback(replica);
         // A move works in slices, one with each flush.
         do
             replica.Flush();

@@ -46,6 +46,7 @@ internal sealed class DiscardCommands(CommandLine line, Terminal terminal)
             in a backup in their data folders, and load this one. With kv.durability = off those keys are lost.
             Data folders that were replaced are forgotten, with any commits that only they had.
             If that node asks about a damaged folder, it instead gives up the records that no node can read.
+            If it has only a part of an interrupted load, it serves that part, without the other keys.
             """;
         return await ConfirmAsync(warning, "keep", "to continue")
             ? ReplyOutput.Print(await connection.AskAsync("KVDATA", "KEEP"), line, terminal)

@@ -82,7 +82,10 @@ public sealed partial class Replica : IDisposable
         Groups = new(Definitions, _status, moves);
         var rebuild = new Rebuild(_context, _peers, _contents, Quorum.Tail, _stream, _collector, Definitions);
         Returns = new(_context, _peers, _contents, _stream, Data.Writes, Cold, rebuild);
-        _life = new(_context, Definitions, _peers, _stream, _collector, _repairs, Quorum, _status, Groups, Returns);
+        var recovery = new ReplicaRecovery(
+            _context, _peers.Registrations, Definitions, _contents, _stream, Groups.Store, Quorum, Returns);
+        _life = new(
+            _context, Definitions, _peers, _stream, _collector, _repairs, Quorum, _status, Groups, Returns, recovery);
         var relay = new StatusRelay(_context, _peers.Registrations, _peers, Leadership.Connectivity);
         _absent = new(
             _context, _peers, _stream.Origins, _contents.TombstoneBudget, Quorum, _life.Registrar, relay, Groups);
@@ -90,7 +93,8 @@ public sealed partial class Replica : IDisposable
         var checks = new RemovalChecks(_context, _peers, _stream.Origins, _collector.Closer, Quorum.Electorate, Groups);
         Removals = new(_context, _peers, Leadership, Quorum.Electorate, _life.Registrar, checks);
         Upgrades = new(_context, _peers, Groups);
-        Persistence = new(_context, _peers, Definitions, _contents, _stream, Quorum, Groups, Returns);
+        Persistence = new(
+            _context, _peers, Definitions, _contents, _stream, Quorum, Groups, Returns, recovery, _life.Rollback);
         Administration = new(_context, _status, _repairs, _life);
         Status = new(_context, _peers, _contents, _stream, _repairs, _collector.Closer);
     }

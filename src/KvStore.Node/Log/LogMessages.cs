@@ -31,6 +31,12 @@ internal sealed record AwaitedSnapshotStep : ILogEvent
     public static readonly AwaitedSnapshotStep Instance = new();
 }
 
+/// <summary>The store to itself while it rolls a load back: the next part. Not lost.</summary>
+internal sealed record RollbackStep : ILogEvent
+{
+    public static readonly RollbackStep Instance = new();
+}
+
 /// <summary>The store to itself while it writes a set-aside backup: the next part. Not lost.</summary>
 internal sealed record SetAsideStep : ILogEvent
 {

@@ -24,7 +24,9 @@ internal sealed record SetAsideCause(string Name, string Contents, string? Mode 
     private static readonly SetAsideCause Other = new("other-database", "the keys of another database", Newer);
     private static readonly SetAsideCause Unmerged = new("unmerged", "writes that only this node had", Newer);
     private static readonly SetAsideCause Moved = new("moved", "writes whose slots have moved since", "--merge");
-    private static readonly SetAsideCause[] Known = [Outdated, Forgotten, Forked, Uncertain, Other, Unmerged, Moved];
+    private static readonly SetAsideCause Partial = new("partial", "a part of an interrupted load");
+    private static readonly SetAsideCause[] Known =
+        [Outdated, Forgotten, Forked, Uncertain, Other, Unmerged, Moved, Partial];
 
     public static SetAsideCause Of(DiscardCause? cause) => cause switch
     {
@@ -32,6 +34,7 @@ internal sealed record SetAsideCause(string Name, string Contents, string? Mode 
         DiscardCause.Forgotten => Forgotten,
         DiscardCause.Forked => Forked,
         DiscardCause.OtherDatabase => Other,
+        DiscardCause.InterruptedLoad => Partial,
         _ => Unknown,
     };
 

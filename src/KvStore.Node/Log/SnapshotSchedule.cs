@@ -34,6 +34,11 @@ internal sealed class SnapshotSchedule(
     /// <inheritdoc cref="DiskRoom.HoldsWriters"/>
     public bool HoldsWriters => room.HoldsWriters;
 
+    /// <summary>True while a load may have to be rolled back. Only a disk without room for both ends that.</summary>
+    public bool AwaitsEndOfLoad =>
+        replica.Persistence.Rollback is var rollback
+        && (rollback.IsRunning || (rollback.NeedsOldFiles && !room.NeedsSnapshot));
+
     /// <summary>Snapshots that have failed in a row.</summary>
     public int Failures { get; private set; }
 

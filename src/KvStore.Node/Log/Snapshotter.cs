@@ -111,8 +111,10 @@ internal sealed class Snapshotter(
         // The claims should cover only written items. On a full disk they may cover buffered ones too: if those reach
         // the log, recovery replays them again, which only costs time.
         var awaitsWrite = replica.Persistence.HasUnwritten || (log.BufferedBytes > 0 && !log.IsBlocked);
-        if (!_isWanted || !log.CanWrite || awaitsWrite)
+        if (!_isWanted || !log.CanWrite || awaitsWrite || schedule.AwaitsEndOfLoad)
             return;
+        if (replica.Persistence.Rollback.NeedsOldFiles)
+            operatorLog.Repair.GivingUpOldFiles();
         _isWanted = false;
         _running = new(replica.Persistence.BeginSnapshot(), time.GetTimestamp(), replica.Status.Changes);
         LongestChunk = TimeSpan.Zero;

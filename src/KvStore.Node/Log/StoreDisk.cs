@@ -36,6 +36,7 @@ internal sealed partial class StoreDisk : IStoreLog
 
     // Null until recovery has finished.
     private Snapshotter? _snapshots;
+    private RollbackSteps? _rollback;
     private BackgroundScrub? _scrub;
     private HistoryRetention? _retention;
     private HistoryFiles? _history;
@@ -139,6 +140,7 @@ internal sealed partial class StoreDisk : IStoreLog
             Log.StopCleanly();
         _repair.Stop();
         _copySearches.Stop();
+        _replica.Persistence.Rollback.Cancel();
         _disk.Completed = static _ => { };
         _disk.Close();
     }
@@ -168,6 +170,7 @@ internal sealed partial class StoreDisk : IStoreLog
         if (!_isRepairStepQueued)
             StepRepair();
         _setAside.Tick();
+        _rollback?.Tick();
         Log.Writer?.Tick();
         _scrub?.Tick();
         // A full disk has refused it, and may have room now.
@@ -234,6 +237,9 @@ internal sealed partial class StoreDisk : IStoreLog
             case SnapshotStep or AwaitedSnapshotStep:
                 _isSnapshotStepQueued &= message is SnapshotStep;
                 StepSnapshot();
+                break;
+            case RollbackStep:
+                _rollback!.Step();
                 break;
             case SetAsideStep:
                 _setAside.Step();

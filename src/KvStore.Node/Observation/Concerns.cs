@@ -14,6 +14,9 @@ public static class Concerns
     internal const string WithoutSeeds =
         "to found a new database without them, restart the waiting nodes with kv.cluster.wait-for-seeds = off";
 
+    internal const string WithoutTheRest =
+        "if they are lost, restore a backup, or run kv keep on this node to serve that part without the other keys";
+
     /// <summary>From this part of a limit on it is near.</summary>
     private const double Near = 0.9;
 
@@ -93,10 +96,12 @@ public static class Concerns
             yield return new(
                 ShortageText.NameOf(shortage), ShortageText.Cause(shortage), ShortageText.Remedy(shortage));
         if (status.AwaitedMajority is { } awaited)
-            yield return new("ready", $"this node is not serving yet: {awaited}",
-                status.AwaitsSeeds
-                    ? $"start all seeds, or check the network; {WithoutSeeds}"
-                    : "start the other nodes, or check the seeds and the network");
+            yield return new("ready", $"this node is not serving yet: {awaited}", status switch
+            {
+                { AwaitsSeeds: true } => $"start all seeds, or check the network; {WithoutSeeds}",
+                { AwaitsConsent: true } => $"start the other nodes, or check the network; {WithoutTheRest}",
+                _ => "start the other nodes, or check the seeds and the network",
+            });
         if (status.LeaderOutOfReach is { } cause)
             yield return new("ready", cause, "check the network between the two");
         if (status.ClustersOutside > 0)

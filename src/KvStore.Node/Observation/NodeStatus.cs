@@ -129,6 +129,9 @@ public sealed record NodeStatus
     /// <summary>Whether <see cref="AwaitedMajority"/> is due to <c>kv.cluster.wait-for-seeds</c> instead.</summary>
     internal bool AwaitsSeeds { get; init; }
 
+    /// <summary>Whether it is due to an interrupted load instead, whose part an operator may accept.</summary>
+    internal bool AwaitsConsent { get; init; }
+
     /// <summary>Why the node is in no cluster; null if it is in one.</summary>
     internal string? JoinObstacle { get; init; }
 

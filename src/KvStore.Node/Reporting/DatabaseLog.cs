@@ -78,17 +78,21 @@ internal sealed class DatabaseLog(ILoggingAdapter log, Replica replica)
             log.Error("{0}; {1}", question, DamagedFiles.Remedy(replica.Administration.Gateway));
             return;
         }
-        var remedy = replica.Administration.AwaitsCompleteCopy
-            ? "if every copy is lost, move this group's folders aside, and restart with kv.discovery.founders above 0"
-            : replica.Persistence.NeedsDonor
-            ? "if they are lost, copy this node's folder, and restart it once with kv.log.accept-damage = on"
-            : replica.Administration.AwaitsReturn
-            ? "if they are lost, restart this one with kv.replication.merge-on-return = off"
-            : replica.Administration.AwaitsSeeds
-            ? Concerns.WithoutSeeds
-            : "if they are lost, restart this one with kv.cluster.wait-for-majority = off";
-        log.Warning("this node is not serving yet: {0}. Start the others; {1}", reason, remedy);
+        log.Warning("this node is not serving yet: {0}. Start the others; {1}", reason, RemedyWithoutPeers());
     }
+
+    private string RemedyWithoutPeers() => replica switch
+    {
+        { Administration.AwaitsCompleteCopy: true } =>
+            "if every copy is lost, move this group's folders aside, and restart with kv.discovery.founders above 0",
+        { Persistence.NeedsDonor: true } =>
+            "if they are lost, copy this node's folder, and restart it once with kv.log.accept-damage = on",
+        { Administration.AwaitsReturn: true } =>
+            "if they are lost, restart this one with kv.replication.merge-on-return = off",
+        { Administration.AwaitsSeeds: true } => Concerns.WithoutSeeds,
+        { Administration.AwaitsConsent: true } => Concerns.WithoutTheRest,
+        _ => "if they are lost, restart this one with kv.cluster.wait-for-majority = off",
+    };
 
     private void ObserveForks()
     {

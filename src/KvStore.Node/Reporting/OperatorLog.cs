@@ -215,7 +215,8 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
         if (replica.Status.Counters.Rebuilds > _rebuilds)
         {
             log.Warning(
-                "discarding local data and loading a peer's, because {0}; {1} of its writes had reached no peer; {2}",
+                "discarding local data and {0}, because {1}; {2} of its writes had reached no peer; {3}",
+                replica.Persistence.Rollback.IsRunning ? "restoring the data from before the load" : "loading a peer's",
                 replica.Administration.RebuildReason ?? "it was forgotten",
                 replica.Status.Counters.Lost - _lost,
                 FateOfData());

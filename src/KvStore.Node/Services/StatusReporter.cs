@@ -68,6 +68,7 @@ internal sealed class StatusReporter(
             AwaitedMajority = replica.Administration.AwaitedMajority,
             Shortage = replica.Status.Shortage,
             AwaitsSeeds = replica.Administration.AwaitsSeeds,
+            AwaitsConsent = replica.Administration.AwaitsConsent,
             JoinObstacle = healing.JoinObstacle,
             AwaitsVote = replica.Quorum.AwaitsVote,
             AreVotersSettled = replica.Quorum.AreVotersSettled,

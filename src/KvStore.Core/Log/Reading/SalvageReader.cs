@@ -10,7 +10,7 @@ namespace KvStore.Core.Log.Reading;
 /// <param name="open">Opens one of them.</param>
 /// <param name="replica">Whose they must be.</param>
 public sealed class SalvageReader(IReadOnlyList<string> names, Func<string, IDiskFile> open, ReplicaId replica)
-    : IDisposable
+    : IFolderReader
 {
     /// <summary>One window of a <see cref="DamageSearch"/>.</summary>
     private const int SearchBytes = 64 * 1024;
@@ -29,7 +29,7 @@ public sealed class SalvageReader(IReadOnlyList<string> names, Func<string, IDis
     /// <summary>Is shown the first record of each damaged place, if only its payload is damaged.</summary>
     public Action<DamagedRecord>? OnDamaged { get; init; }
 
-    /// <summary>How often data was skipped so far. While this is 0, the records are a prefix of the history.</summary>
+    /// <inheritdoc/>
     public int Gaps { get; private set; }
 
     /// <summary>True until the log begins.</summary>
@@ -38,9 +38,7 @@ public sealed class SalvageReader(IReadOnlyList<string> names, Func<string, IDis
     /// <summary>After the last step: whether the log has no gap, and its end shows no loss.</summary>
     public bool IsLogWhole { get; private set; }
 
-    /// <summary>Goes on for about <paramref name="byteBudget"/> bytes; true after the last record.</summary>
-    /// <exception cref="CorruptLogException">A file is another replica's, or a newer release's.</exception>
-    /// <exception cref="IOException">A file can't be read.</exception>
+    /// <inheritdoc/>
     public bool Step(int byteBudget, ILogSink sink)
     {
         _sink = sink;

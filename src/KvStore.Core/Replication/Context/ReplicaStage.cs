@@ -7,6 +7,14 @@ namespace KvStore.Core.Replication.Context;
 /// <param name="Clock">The watermark.</param>
 internal sealed record LoadSource(VersionVector Collected, ulong Clock);
 
+/// <summary>An operator's consent to a loss.</summary>
+internal enum Consent
+{
+    None,
+    Asked,
+    Given,
+}
+
 /// <summary>The states of a replica, in their order. A rebuild takes it back to the second or the third.</summary>
 internal abstract record LifecycleState
 {
@@ -47,6 +55,14 @@ internal sealed class ReplicaStage
 
     /// <summary>Where the entries of a half-loaded keyspace have come from; null in any other state.</summary>
     public LoadSource? Source => (Progress as Loading)?.Source;
+
+    public LastCopy LastCopy { get; private set; }
+
+    /// <summary>True if the keyspace is incomplete, and the data folder has one that was complete.</summary>
+    public bool CanRollBack => LastCopy is LastCopy.InFolder or LastCopy.BeingRestored;
+
+    /// <summary>Whether this replica may found a database on a part of a load.</summary>
+    public Consent PartConsent { get; private set; }
 
     /// <summary>True while a return has not reached <see cref="ReturnPhase.Saving"/>.</summary>
     public bool HasUnmergedWrites { get; set; }
@@ -96,7 +112,12 @@ internal sealed class ReplicaStage
     }
 
     /// <summary>The contents no longer count. This can happen in any state.</summary>
-    public void Rebuild() => Advance(new Joining());
+    public void Rebuild()
+    {
+        if (LastCopy == LastCopy.Restored)
+            LastCopy = LastCopy.InKeyspace;
+        Advance(new Joining());
+    }
 
     public void BeginSetAside()
     {
@@ -106,23 +127,56 @@ internal sealed class ReplicaStage
 
     public void EndSetAside() => Enter(Progress);
 
-    public void Empty()
+    /// <summary>The keyspace is emptied for a load or a rollback.</summary>
+    /// <param name="leavesCopy">Whether it had entries, and the data folder still has them.</param>
+    public void Empty(bool leavesCopy)
     {
         Require(State is not (SettingAside or Serving), "empty its keyspace");
+        if (!CanRollBack)
+            LastCopy = leavesCopy && LastCopy != LastCopy.None ? LastCopy.InFolder : LastCopy.None;
         Advance(new Joining());
     }
 
     public void LoadFrom(LoadSource source)
     {
         Require(State is not (SettingAside or Serving), "load a keyspace");
-        if (!IsComplete)
-            Advance(new Loading(source));
+        if (IsComplete)
+            return;
+        // An empty keyspace is replaced without an item in the log.
+        if (!CanRollBack)
+            LastCopy = LastCopy.None;
+        Advance(new Loading(source));
     }
+
+    /// <summary>Asks for the last copy, if the data folder has it.</summary>
+    public void BeginRollback()
+    {
+        if (LastCopy == LastCopy.InFolder)
+            LastCopy = LastCopy.BeingRestored;
+    }
+
+    /// <summary>Ends a rollback, if one is running.</summary>
+    /// <param name="outcome">Where the last copy is now.</param>
+    public void EndRollback(LastCopy outcome)
+    {
+        if (LastCopy == LastCopy.BeingRestored)
+            LastCopy = outcome;
+    }
+
+    /// <summary>Notes whether an operator is asked to accept a part. Consent lasts until the replica serves.</summary>
+    public void AskForConsent(bool isAsked)
+    {
+        if (PartConsent != Consent.Given)
+            PartConsent = isAsked ? Consent.Asked : Consent.None;
+    }
+
+    public void AcceptPart() => PartConsent = Consent.Given;
 
     public void Complete()
     {
         Require(State is not SettingAside, "complete its keyspace");
         ChosenCopy = null;
+        LastCopy = LastCopy.InKeyspace;
         if (!IsComplete)
             Advance(new CatchingUp());
     }
@@ -133,6 +187,7 @@ internal sealed class ReplicaStage
         Require(!HasUnmergedWrites, "serve before its held writes are merged");
         NeedsDonor = false;
         HasStoppedLoading = false;
+        PartConsent = Consent.None;
         Advance(new Serving());
     }
 

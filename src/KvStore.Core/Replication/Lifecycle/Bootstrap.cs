@@ -12,6 +12,7 @@ internal sealed class Bootstrap(
     StatusBoard status,
     SyncReceiver receiver,
     Registrar registrar,
+    LoadRollback rollback,
     Returns returns,
     MutationStream stream,
     Groups groups)
@@ -27,12 +28,22 @@ internal sealed class Bootstrap(
     /// <inheritdoc cref="Administration.AwaitedMajority"/>
     public string? AwaitedMajority { get; private set; }
 
+    // A node without a log has nothing to go back to, and a cache is more useful in part than not at all.
+    private bool HasOnlyPart => context.Stage switch
+    {
+        { IsComplete: true } or { Salvage: not null } => false,
+        { CanRollBack: true } => true,
+        { LastCopy: not LastCopy.None } or { PartConsent: Consent.Given } => false,
+        _ => context.Settings.Durable && status.Entries > 0,
+    };
+
     /// <summary>Goes on towards the first answer, as far as what the peers have said allows.</summary>
     public void Load()
     {
         registrar.HeedForgotten();
         returns.CopyStep();
         AwaitedMajority = null;
+        context.Stage.AskForConsent(isAsked: false);
         _quorum.CountVoters();
         if (context.Settings.Group.IsSpare)
             return;
@@ -54,6 +65,8 @@ internal sealed class Bootstrap(
             LoadFrom(donor);
         else if (FindObstacleToServingFirst() is { } obstacle)
             AwaitMajority(obstacle);
+        else if (HasOnlyPart)
+            RecoverFromInterruptedLoad();
         else if (IsFirstToServe() && (context.Reservation.MayStampOrExtend() || MayServeReads()))
             BeginAlone();
     }
@@ -139,6 +152,7 @@ internal sealed class Bootstrap(
 
     private void LoadFrom(Peer donor)
     {
+        rollback.Cancel();
         // Its registry is on its way, it is about to learn that it is not in it any more, or it can't register: then
         // not for long.
         if (!peers.Registry.IsCurrent(donor.Replica))
@@ -159,6 +173,23 @@ internal sealed class Bootstrap(
         // The rest of a split cluster recognises this node by its registration.
         if (context.Stage.IsComplete)
             registrar.EnsureRegistered();
+    }
+
+    private void RecoverFromInterruptedLoad()
+    {
+        var mayFindCopy = peers.All.Any(p => p.Complete && IsCandidate(p)) || !HaveAllNothingToGive();
+        if (mayFindCopy)
+            return;
+        if (context.Stage.CanRollBack)
+        {
+            rollback.Begin();
+            return;
+        }
+        var donor = peers.Registry.Find(peers.Registry.Find(context.Identity.ReplicaId)?.Donor ?? ReplicaId.None);
+        var source = donor is null ? "" : $" from '{donor.Name}'";
+        AwaitedMajority =
+            $"its load{source} was interrupted after {status.Entries} entries, and no node that it sees has the rest";
+        context.Stage.AskForConsent(isAsked: true);
     }
 
     private void BeginAlone()
@@ -216,6 +247,10 @@ internal sealed class Bootstrap(
             .ThenBy(static p => p.Member, StringComparer.Ordinal)
             .FirstOrDefault();
 
+    private bool IsCandidate(Peer peer) => peers.IsReachable(peer) && HasUsableContents(peer);
+
+    private bool HaveAllNothingToGive() => peers.Members.All(m => HasNothingToGive(m.Key, m.Value));
+
     private bool HasUsableContents(Peer peer) =>
         !peers.HasDivergentHistory(peer) && HoldsCollected(peer) && !IsLeftOut(peer);
 
@@ -245,18 +280,16 @@ internal sealed class Bootstrap(
 
     /// <summary>
     /// Where all are loading one must begin: one whose keyspace has served before any that was emptied, then the one
-    /// with most entries, which is the survivor of an interrupted transfer if there is one, then the lowest
-    /// incarnation. A majority with complete copies waits only briefly for a member that is dead or stuck: two of them
-    /// that both begin merge as after a partition.
+    /// with most entries, then the lowest incarnation. A majority with complete copies waits only briefly for a member
+    /// that is dead or stuck: two of them that both begin merge as after a partition.
     /// </summary>
     private bool IsFirstToServe()
     {
         var better = peers.All
-            .Where(p => peers.IsReachable(p) && HasUsableContents(p))
+            .Where(IsCandidate)
             .Count(p => (p.Complete, p.Entries, context.Identity.Incarnation)
                 .CompareTo((context.Stage.IsComplete, status.Entries, p.Replica)) >= 0);
-        return (better == 0 && peers.Members.All(m => HasNothingToGive(m.Key, m.Value)))
-            || _quorum.HasWaitedFor(better);
+        return (better == 0 && HaveAllNothingToGive()) || _quorum.HasWaitedFor(better);
     }
 
     /// <summary>

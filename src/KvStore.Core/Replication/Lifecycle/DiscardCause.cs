@@ -17,4 +17,7 @@ public enum DiscardCause
 
     /// <summary>It has writes whose replies never left, and the peers have gone on without them.</summary>
     Uncopied,
+
+    /// <summary>It is a part of a load whose donor is gone.</summary>
+    InterruptedLoad,
 }

@@ -8,6 +8,7 @@ namespace KvStore.Core.Replication.Lifecycle;
 //   They have everything that the replica has.                  Rebuild.
 //   Enough of them are intact voters, with all its commits.     Rebuild, and merge the rest or set it aside.
 //   They have an older database, and its own was an accident.   Set aside, and rebuild.
+//   It is a part of a load, and its folder has a whole copy.    Set aside, and roll the load back.
 //   Anything else.                                              Keep the data, and ask an operator.
 //
 // The question arises when a replica is forgotten, finds damage, has missed collected tombstones, or meets another
@@ -33,6 +34,9 @@ public enum DiscardVerdict
 
     /// <summary>An operator has chosen the survivors, so it is set aside.</summary>
     Chosen,
+
+    /// <summary>It is a part of a load, and is set aside for the complete keyspace that the load replaced.</summary>
+    RolledBack,
 }
 
 /// <summary>A replica's data, compared with that of the peers that would survive it. Unknown facts are false.</summary>
@@ -52,6 +56,9 @@ public readonly record struct DiscardEvidence
 
     /// <summary>An operator has decided for them.</summary>
     public bool IsChosen { get; init; }
+
+    /// <summary>No peer survives it, but it is incomplete, and its own folder has a complete keyspace.</summary>
+    public bool HasOlderCopy { get; init; }
 }
 
 /// <summary>The only rule by which a replica gives up data.</summary>
@@ -64,6 +71,7 @@ public static class DiscardRule
         { IsCovered: true } => DiscardVerdict.Covered,
         { HasWitnesses: true, AreCommitsCovered: true } => DiscardVerdict.Outvoted,
         { IsAccidental: true } => DiscardVerdict.Superseded,
+        { HasOlderCopy: true } => DiscardVerdict.RolledBack,
         _ => DiscardVerdict.Keep,
     };
 

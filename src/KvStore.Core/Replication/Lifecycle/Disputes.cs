@@ -26,6 +26,11 @@ internal sealed class Disputes(
     /// <inheritdoc cref="Administration.KeepGeneration"/>
     public string? Keep()
     {
+        if (context.Stage.PartConsent == Consent.Asked)
+        {
+            context.Stage.AcceptPart();
+            return null;
+        }
         var (rival, diverged) = (generations.FindRival(), Diverged.ToList());
         if (!context.Stage.IsServing && diverged.Count == 0)
             return "This node is still loading; try again when it is ready.";

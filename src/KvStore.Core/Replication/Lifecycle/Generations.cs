@@ -5,7 +5,13 @@ namespace KvStore.Core.Replication.Lifecycle;
 /// (<see cref="DivergentHistory"/>), and takes the operator's choice if neither does.
 /// </summary>
 internal sealed class Generations(
-    ReplicaContext context, Definitions definitions, Peers peers, Origins origins, Rebuild rebuild, Registrar registrar)
+    ReplicaContext context,
+    Definitions definitions,
+    Peers peers,
+    Origins origins,
+    Rebuild rebuild,
+    Registrar registrar,
+    LoadRollback rollback)
 {
     // In memory only: a choice that is lost before it takes effect is asked for again.
     private (ulong Kept, ulong Replaced) _choice;
@@ -64,6 +70,12 @@ internal sealed class Generations(
         var evidence = context.Stage.IsComplete
             ? DivergentHistory.Against(Standing, theirs)
             : new() { IsAccidental = !peers.Serving().Any() && !IsRepairing };
+        // Loading another database would destroy the last copy of this one, so that is restored and set aside first.
+        if (evidence.IsAccidental && context.Stage is { CanRollBack: true, Salvage: null })
+        {
+            rollback.Begin();
+            return;
+        }
         if (evidence.IsChosen)
             context.Stage.ChosenCopy = peer.Name;
         registrar.LeaveGeneration(

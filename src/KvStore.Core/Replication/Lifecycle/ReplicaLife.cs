@@ -14,6 +14,9 @@ namespace KvStore.Core.Replication.Lifecycle;
 // part of a transfer, and writes the backup unless it exists. A replica that the voters forgot keeps less (Merge),
 // because a majority is known to have the rest.
 //
+// A load keeps the old contents in the data folder until it is complete. If no node can finish it, the replica goes
+// back to them (LoadRollback). One that has no old contents serves its part only on an operator's command.
+//
 // If no reachable replica serves or has contents, an empty one founds a generation, which is named after its
 // incarnation. DivergentHistory decides what happens when two generations meet.
 
@@ -41,15 +44,18 @@ internal sealed class ReplicaLife(
     Quorum quorum,
     StatusBoard board,
     Groups groups,
-    Returns returns)
+    Returns returns,
+    ReplicaRecovery recovery)
 {
     public Registrar Registrar { get; } = new(context, peers, board, repairs.Receiver, returns, quorum.Roll);
 
-    public Bootstrap Bootstrap =>
-        field ??= new(context, definitions, peers, board, repairs.Receiver, Registrar, returns, stream, groups);
+    public LoadRollback Rollback => field ??= new(context, returns, Registrar, recovery);
+
+    public Bootstrap Bootstrap => field ??= new(
+        context, definitions, peers, board, repairs.Receiver, Registrar, Rollback, returns, stream, groups);
 
     public Generations Generations =>
-        field ??= new(context, definitions, peers, stream.Origins, returns.Rebuild, Registrar);
+        field ??= new(context, definitions, peers, stream.Origins, returns.Rebuild, Registrar, Rollback);
 
     public Divergences Divergences => field ??= new(context, peers, stream.Origins, board, repairs.Receiver, Registrar);
 

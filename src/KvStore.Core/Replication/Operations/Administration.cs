@@ -50,6 +50,9 @@ public sealed class Administration
     /// <summary>Whether it waits for the voters that have forgotten it.</summary>
     public bool AwaitsReturn => AwaitedMajority is Bootstrap.MajorityOutOfReach;
 
+    /// <summary>Whether it has only a part of a load, which it serves after <see cref="KeepGeneration"/>.</summary>
+    public bool AwaitsConsent => _context.Stage.PartConsent == Consent.Asked;
+
     /// <summary>Why this replica last discarded its data; null if it never has.</summary>
     public string? RebuildReason => _life.Registrar.RebuildReason;
 

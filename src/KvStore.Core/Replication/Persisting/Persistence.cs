@@ -31,17 +31,22 @@ public sealed class Persistence
         MutationStream stream,
         Quorum quorum,
         Groups groups,
-        Returns returns)
+        Returns returns,
+        ReplicaRecovery recovery,
+        LoadRollback rollback)
     {
         (_context, _registrations, _contents, _origins) = (context, peers.Registrations, contents, stream.Origins);
         (_quorum, _groups, _returns) = (quorum, groups, returns);
         _snapshot = new(context, _registrations, definitions, contents, stream, returns.Held, groups.Store, quorum);
-        _recovery = new(context, _registrations, definitions, contents, stream, groups.Store, quorum, returns);
+        (_recovery, Rollback) = (recovery, rollback);
         Salvage = new(context, _registrations, definitions, contents, _origins, quorum, returns.Held, _recovery);
     }
 
     /// <summary>The repair of a damaged folder.</summary>
     public Salvage Salvage { get; }
+
+    /// <summary>The return to the last complete keyspace after an interrupted load.</summary>
+    public LoadRollback Rollback { get; }
 
     /// <summary>Whether the replica has a log.</summary>
     public bool IsDurable => _context.Settings.Durable;
@@ -117,6 +122,8 @@ public sealed class Persistence
         _quorum.Electorate.Forget();
         _groups.LoseVotes();
         _quorum.Electorate.IsLossAccepted = !NeedsDonor;
+        if (!NeedsDonor)
+            _context.Stage.AcceptPart();
     }
 
     /// <summary>Reports that recovery has stopped at damage. This logs nothing, since it may yet be undone.</summary>

@@ -54,7 +54,8 @@ internal sealed class Rebuild(
         var replicated = peers.All.Select(static p => p.Acknowledged).DefaultIfEmpty().Max();
         context.Counters.Lost += Math.Max(0, stream.Origins.Pending.Last - replicated);
         // Half a transfer counts too, since its donor may be gone. Any other contents were dealt with before.
-        var hasContents = context.Stage.IsComplete || context.Stage.Source is not null || IsOnPeers;
+        var isRestored = context.Stage.LastCopy == LastCopy.Restored;
+        var hasContents = context.Stage.IsComplete || context.Stage.Source is not null || isRestored || IsOnPeers;
         IsOnPeers = hasContents && isRestOnPeers;
         context.Stage.Rebuild();
         if (hasContents && !isRestOnPeers)
@@ -142,7 +143,7 @@ internal sealed class Rebuild(
 
     public void Clear()
     {
-        context.Stage.Empty();
+        context.Stage.Empty(leavesCopy: context.Settings.Durable && contents.Keyspace.Count > 0);
         var vote = peers.Registrations.Vote;
         ForgetClaims();
         // Loading does not make a voter that has lost data a witness.

@@ -24,11 +24,17 @@ internal sealed class StatusBoard(
     /// <summary>Where clients reach this node; empty where they do not.</summary>
     public string Gateway { get; set; } = "";
 
-    /// <summary>The replica with most is the first to serve. One with a merge ahead lets the others go first.</summary>
-    /// <remarks>A damaged one counts as incomplete but not as empty, so no empty peer founds a database.</remarks>
-    public long Entries => context.Stage is { NeedsDonor: true } or { IsComplete: false, Salvage.Origins.Count: > 0 }
-        ? Math.Max(1, contents.Keyspace.Count)
-        : context.Stage.IsComplete && LetsOthersGoFirst ? 0 : contents.Keyspace.Count;
+    /// <summary>The rank among replicas that all wait: the one with most is the first to serve.</summary>
+    public long Entries => context.Stage switch
+    {
+        { IsComplete: true, NeedsDonor: false } when LetsOthersGoFirst => 0,
+        // These do not count as empty, so that no empty peer founds a database.
+        { NeedsDonor: true } or { IsComplete: false, Salvage.Origins.Count: > 0 } or { CanRollBack: true } =>
+            Math.Max(1, contents.Keyspace.Count),
+        // A peer with a smaller but whole keyspace needs no operator.
+        { PartConsent: Consent.Asked } => 1,
+        _ => contents.Keyspace.Count,
+    };
 
     private bool LetsOthersGoFirst => context.Stage.HasUnmergedWrites || context.Stage.HasStoppedLoading;
 

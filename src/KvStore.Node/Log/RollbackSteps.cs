@@ -1,0 +1,56 @@
+using KvStore.Core.Log;
+using KvStore.Core.Log.Reading;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Persisting;
+using KvStore.Node.Polling;
+using KvStore.Node.Reporting;
+
+namespace KvStore.Node.Log;
+
+/// <summary>Runs a <see cref="LoadRollback"/> on the data folder, one step in each of the store's rounds.</summary>
+internal sealed class RollbackSteps(
+    IDisk disk, Replica replica, LogWriter writer, Snapshotter snapshots, RepairLog log, IActorRef store)
+{
+    /// <summary>The pause after a failed read.</summary>
+    private const long RetryMs = 5_000;
+
+    private bool _isQueued;
+    private long _retryAtMs;
+
+    private LoadRollback Rollback => replica.Persistence.Rollback;
+
+    // A running snapshot may be about to delete the files.
+    private bool CanStep => Rollback.IsDue && !writer.IsFull && snapshots.RunningFor is null;
+
+    public void Tick()
+    {
+        var isAllWritten = !replica.Persistence.HasUnwritten && writer.BufferedBytes == 0;
+        if (!_isQueued && isAllWritten && replica.ElapsedMs >= _retryAtMs)
+            Step();
+    }
+
+    /// <summary>Handles a <see cref="RollbackStep"/>.</summary>
+    public void Step()
+    {
+        if (CanStep)
+            TryStep();
+        _isQueued = CanStep;
+        if (_isQueued)
+            new Reminder(store, RollbackStep.Instance).TellAtEndOfRound();
+    }
+
+    private void TryStep()
+    {
+        try
+        {
+            Rollback.Step(
+                StartupRecovery.StepBytes, () => new SalvageReader(disk.Files, disk.Open, replica.Persistence.Folder));
+        }
+        catch (Exception error) when (error is IOException or CorruptLogException)
+        {
+            Rollback.Cancel();
+            _retryAtMs = replica.ElapsedMs + RetryMs;
+            log.NotRolledBack(error.Message);
+        }
+    }
+}
