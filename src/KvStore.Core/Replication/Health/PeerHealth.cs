@@ -63,6 +63,7 @@ public sealed class PeerHealth
     private int _busySignals;
     private bool _isDeaf;
     private bool _serves;
+    private bool _servesThisDatabase;
     private bool _hasStopped;
 
     internal PeerHealth(ReplicaContext context, IncarnationId node) =>
@@ -189,7 +190,10 @@ public sealed class PeerHealth
     {
         if (!IsInGroup || _hasStopped || IsStuck)
             return false;
-        return _context.ElapsedMs - Trips?.ConfirmedAtMs < withinMs;
+        if (_context.Has(Capability.ReachReports))
+            return _context.ElapsedMs - Trips?.ConfirmedAtMs < withinMs;
+        // Without reports, a status that does not call this replica unheard stands for a round trip.
+        return _servesThisDatabase && !_isDeaf && StatusAgeMs < withinMs;
     }
 
     internal void OnStatus(ReplicaStatus status, bool serves)
@@ -197,7 +201,8 @@ public sealed class PeerHealth
         // After a long turn, a node of release 0.4.0 has heard nobody although its network works.
         var wasBusy = _busySignals > 0 && !Capability.HealthVerdicts.IsIn(status.Protocol.Newest);
         _isDeaf = !wasBusy && status.Unheard.Contains(_context.Identity.Incarnation);
-        (_statusMs, IsEligible) = (_context.ElapsedMs, serves && status.Leader.IsEligible);
+        (_statusMs, _servesThisDatabase) = (_context.ElapsedMs, serves);
+        IsEligible = serves && status.Leader.IsEligible;
     }
 
     internal void OnSignOfLife(bool isBusy)
