@@ -81,6 +81,28 @@ internal sealed class DiscardedEntries
             : $"{lost.Count} entries that are in no set-aside backup, such as {lost[0].Key} at {lost[0].Value.Version}";
     }
 
+    /// <summary>Describes the entries that a replica has neither as they were nor newer; null for none.</summary>
+    public string? FindMissing(Replica replica, long latestClockMs)
+    {
+        var missing = _owed.Where(e => e.Value.ExpiresAtMs == 0 || e.Value.ExpiresAtMs > latestClockMs)
+            .Where(e => !HasAtLeast(replica, Encoding.Latin1.GetBytes(e.Key), e.Value.Version))
+            .ToList();
+        return missing.Count == 0 ? null : $"{missing.Count} of the {_owed.Count} entries, such as {missing[0].Key},";
+    }
+
+    private static bool HasAtLeast(Replica replica, byte[] name, VersionStamp version)
+    {
+        var keyspace = replica.Data.Keyspace;
+        var key = StorageKey.Parse(name);
+        if (keyspace.FlushVersion >= version || (keyspace.TryGet(name, out var entry) && entry.Version >= version))
+            return true;
+        // A later write of the key covers its members.
+        var whole = new StorageKey(key.Database, key.Key).ToArray();
+        return key.Collection == KeyType.Chunks
+            ? replica.Data.NewestVersion(whole) >= version
+            : keyspace.TryGet(whole, out entry) && entry.Version >= version;
+    }
+
     private readonly struct Visitor(Replica replica, Action<string, VersionStamp, long> onEntry) : IEntryVisitor
     {
         public void Visit(ReadOnlySpan<byte> key, in EntryView entry)

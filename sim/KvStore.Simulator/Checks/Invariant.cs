@@ -109,6 +109,11 @@ internal abstract class Invariant(RunView view)
     {
     }
 
+    /// <summary>A replica has founded a database on what it had.</summary>
+    public virtual void OnFounded(Machine machine)
+    {
+    }
+
     /// <summary>Something else than a process has recovered what a crash would leave at this moment.</summary>
     /// <param name="what">After what crash, and of which machine.</param>
     /// <param name="machine">The machine, which goes on.</param>

@@ -72,6 +72,9 @@ internal sealed class Machine(int index, MachineClock clock, SimulatedDisk? disk
     /// <summary>When the last pause of an earlier process ended, if only with its death.</summary>
     public TimeSpan EarlierPauseEnd { get; set; }
 
+    /// <summary>True once a fault has filled the disk, which may then have had no room for two copies.</summary>
+    public bool WasFull { get; set; }
+
     /// <summary>How many bits of the disk have changed by themselves.</summary>
     public int RottenBits { get; set; }
 

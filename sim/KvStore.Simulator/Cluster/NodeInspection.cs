@@ -60,6 +60,9 @@ internal static class NodeInspection
     /// <summary>The hybrid clock of a replica. Its next version is above this.</summary>
     public static ulong ClockOf(Replica replica) => ContextOf(replica).Clock.Last;
 
+    /// <summary>Where a replica is in its life.</summary>
+    public static ReplicaStage StageOf(Replica replica) => ContextOf(replica).Stage;
+
     /// <summary>The keyspace of a replica.</summary>
     public static Keyspace KeyspaceOf(Replica replica) => replica.Data.Keyspace;
 

@@ -41,6 +41,7 @@ internal sealed class NodeProcess
     private bool _isRecovered;
     private bool _isComplete;
     private bool _hasCommitted;
+    private ulong _foundedGeneration;
     private (IncarnationId Incarnation, long Number) _accepted;
 
     /// <summary>Starts it.</summary>
@@ -244,6 +245,17 @@ internal sealed class NodeProcess
         var before = _rebuilds;
         _rebuilds = Replica?.Status.Counters.Rebuilds ?? before;
         return _rebuilds > before;
+    }
+
+    /// <summary>True once for each database that it founds. A generation is named after its founder.</summary>
+    public bool HasJustFounded()
+    {
+        if (Replica is not { Status: { IsComplete: true, Registry.Generation: var generation } } replica)
+            return false;
+        if (generation != replica.Incarnation.Value || generation == _foundedGeneration)
+            return false;
+        _foundedGeneration = generation;
+        return true;
     }
 
     /// <summary>Has an operator's command executed; no client reads the reply.</summary>

@@ -63,6 +63,9 @@ internal sealed class SimulatedCluster
     /// <summary>Called when a replica has given up what it had, to join anew.</summary>
     public Action<Machine> RebuildBegun { get; set; } = static _ => { };
 
+    /// <summary>Called when a replica has founded a database on what it had.</summary>
+    public Action<Machine> Founded { get; set; } = static _ => { };
+
     /// <summary>Called when <see cref="NodeProcess.Commits"/> has changed, in runs above level leader.</summary>
     public Action<Machine> CommitsChanged { get; set; } = static _ => { };
 
@@ -216,6 +219,8 @@ internal sealed class SimulatedCluster
                 Recovered(machine);
             if (machine.Process.HasBegunRebuild())
                 RebuildBegun(machine);
+            if (machine.Process.HasJustFounded())
+                Founded(machine);
             if (_plan.Workload.IsStrong && machine.Process.HaveCommitsChanged())
                 CommitsChanged(machine);
             if (machine.AcceptsDamage && machine.Process.Replica is { Ready: true, Groups.AwaitsSync: false })
@@ -276,7 +281,13 @@ internal sealed class SimulatedCluster
             replica = replica with { Group = replica.Group with { ReplicationFactor = _plan.GroupSize } };
         replica = machine.Disk is null ? replica : _plan.Cold?.WithLimit(replica, _streams.ColdLimits) ?? replica;
         var durability = machine.Disk is null ? null : _plan.Durability! with { AcceptDamage = machine.AcceptsDamage };
-        return NodeProcess.Defaults with { Durability = durability, Replica = replica };
+        return NodeProcess.Defaults with
+        {
+            Durability = durability,
+            Replica = machine.Index == _plan.NonVoter ? replica with { TakesVote = false } : replica,
+            MinReplicasToWrite = _plan.MinReplicasToWrite,
+            MinReplicasMaxLag = _plan.MinReplicasMaxLag ?? NodeProcess.Defaults.MinReplicasMaxLag,
+        };
     }
 
     private void OnMapChanged(Machine machine, SlotMap map)

@@ -24,6 +24,7 @@ namespace KvStore.Simulator.Commands;
 // * --forgets has the voters forget a replica during a long partition. Without the option, a quarter of the seeds do.
 // * --upgrades runs the same code with a lower protocol version as its old build. Only RollingUpgradeTests runs real
 //   old code.
+// * --recoveries draws its own sizes, and the settings of kv.consistency and kv.cluster (SettingDraws).
 // * --resizes has only faults that destroy no data.
 // * --mishaps lets two sides commit apart, and the operator runs kv keep when asked. No such run is linearizable, so no
 //   share of judged runs is required.
@@ -79,6 +80,9 @@ internal sealed class PlanOptions
     private readonly Option<bool> _losses =
         new("--losses") { Description = "With --leader or --collections: --copies, and one lost node at a time." };
 
+    private readonly Option<bool> _recoveries =
+        new("--recoveries") { Description = "Faults during takeovers, loads, merges, repairs and changes of voters." };
+
     private readonly Option<bool> _liveness =
         new("--liveness") { Description = "Only a majority is healed, and must serve without an operator." };
 
@@ -100,6 +104,7 @@ internal sealed class PlanOptions
     [
         _liveness, _groups, _pins, _disasters, _quorum, _linearizable, _leader, _collections, _chunks, _forgets, _calm,
         _upgrades, _bulk, _pipelines, _overload, _resizes, _mishaps, _watch, _modules, _cold, _resets, _copies, _losses,
+        _recoveries,
     ];
 
     /// <summary>Gives a command these options.</summary>
@@ -126,6 +131,9 @@ internal sealed class PlanOptions
             if (Array.Find([_resets, _losses], result.GetValue) is { } ofLeader
                 && !result.GetValue(_leader) && !result.GetValue(_collections))
                 result.AddError($"{ofLeader.Name} needs --leader or --collections.");
+            if (result.GetValue(_recoveries)
+                && Array.Find([_calm, _resets, _losses, _resizes, _mishaps, _upgrades], result.GetValue) is { } other)
+                result.AddError($"--recoveries has its own faults, and does not combine with {other.Name}.");
             var hasModel = result.GetValue(_groups) || result.GetValue(_quorum) || result.GetValue(_linearizable);
             if (result.GetValue(_disasters) && (!hasModel || result.GetValue(_calm)))
                 result.AddError("--disasters needs --groups, --quorum or --linearizable, and no --calm.");
@@ -163,6 +171,7 @@ internal sealed class PlanOptions
         if (parsed.GetValue(_calm) || parsed.GetValue(_resets))
             plan = CalmPlan.Of(plan);
         plan = parsed.GetValue(_resets) ? BadLinksPlan.Of(plan) : plan;
+        plan = parsed.GetValue(_recoveries) ? RecoveryPlan.Of(plan) : plan;
         plan = parsed.GetValue(_copies) ? OneCopyPlan.Of(plan) : plan;
         plan = parsed.GetValue(_losses) ? OneCopyPlan.WithLosses(plan) : plan;
         plan = parsed.GetValue(_resizes) ? GrowthPlan.WithResizes(plan) : plan;

@@ -4,6 +4,7 @@ using KvStore.Core.Log.Reading;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Storage.Cold;
 using KvStore.Simulator.Disk;
+using KvStore.Simulator.Faults;
 using KvStore.Simulator.Network;
 using KvStore.Simulator.Plans;
 
@@ -251,7 +252,7 @@ internal static class CoverageTargets
 
     /// <summary>The targets of a sweep in the mode of a plan.</summary>
     public static IReadOnlyList<CoverageTarget> For(RunPlan plan) =>
-        plan.Overload is not null ? [] : plan.Liveness is not null ? OfLiveness :
+        plan.Overload is not null ? [] : plan.Liveness is not null ? OfLiveness : plan.HasRecoveries ? OfRecoveries :
     [
         .. All.Where(target => !plan.IsWithinFaultModel || target != TargetOf(FaultKind.JoinTheForgotten)),
         .. plan is { Groups: > 1, IsCalm: false } ? OfGroups : [],
@@ -262,6 +263,12 @@ internal static class CoverageTargets
     [
         .. Enum.GetValues<LastingKind>()
             .Select(static kind => new CoverageTarget(CoverageCounts.NameOf(kind), "It happened.")),
+    ];
+
+    private static IReadOnlyList<CoverageTarget> OfRecoveries =>
+    [
+        .. Enum.GetValues<RecoveryState>()
+            .Select(static state => new CoverageTarget(TriggeredFaults.NameOf(state), "It happened.")),
     ];
 
     private static CoverageTarget TargetOf(FaultKind kind) => new(CoverageCounts.NameOf(kind), "It happened.");

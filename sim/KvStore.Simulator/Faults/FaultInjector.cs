@@ -14,6 +14,7 @@ namespace KvStore.Simulator.Faults;
 // * Operations: joins, leaves, replacements, snapshots, repairs, forgetting, and an empty node that starts first.
 // * At leader and above: moving, killing and isolating the leader; messages delayed past a renewed deadline.
 // * With --groups: faults timed to each phase of a move, and groups and spares that join or leave.
+// * With --recoveries: a second fault while a node recovers from the first (TriggeredFaults).
 // * With --cold: reads of values that are slow, fail or return wrong bytes, singly or for seconds; failed snapshots;
 //   and a flipped bit in a cold value that a peer has. If other faults damage a value's last copy, the simulator mends
 //   it in the end, in place of the operator's write. The checks read values past the faults, with StoredValues.Of.
@@ -21,7 +22,7 @@ namespace KvStore.Simulator.Faults;
 // Then the faults stop and the cluster has five minutes to converge. Skewed clocks are corrected, unless the run has
 // only failovers, where that step would be a second fault. A simulated operator takes only the documented manual steps:
 // founding a cluster after a lost majority, forgetting replaced disks where the voters do not, choosing between
-// databases and kv cluster heal.
+// databases, accepting a loss that a node asks about, and kv cluster heal.
 
 /// <summary>Has the faults of a schedule happen, and ends them.</summary>
 internal sealed partial class FaultInjector(
@@ -65,6 +66,8 @@ internal sealed partial class FaultInjector(
 
     private RivalHistories Rivals => field ??= new(cluster, Procedures, Sizes, Damage, Restart);
 
+    private TriggeredFaults Triggered => field ??= new(cluster, queue, coverage, Inject);
+
     /// <summary>Puts the schedule into the queue.</summary>
     public void Begin()
     {
@@ -75,6 +78,9 @@ internal sealed partial class FaultInjector(
         Lasting.AwaitVotes();
         Cold.Begin();
     }
+
+    /// <inheritdoc cref="TriggeredFaults.Look"/>
+    public void AfterEvent() => Triggered.Look();
 
     /// <summary>Replaces the faults of the schedule with the lasting ones.</summary>
     public void HealMajority()
@@ -129,6 +135,11 @@ internal sealed partial class FaultInjector(
     {
         if (Period.IsOver)
             return;
+        if (fault.Trigger is not null)
+        {
+            Triggered.Arm(fault);
+            return;
+        }
         var machine = cluster.Machines[fault.Machine % cluster.Machines.Count];
         var other = cluster.Machines[fault.Other % cluster.Machines.Count];
         if (fault.Kind is FaultKind.ChangeVoters or FaultKind.MoveLeader && cluster.GroupOf(machine) is var peers)

@@ -124,6 +124,7 @@ internal sealed class LastingFaults(
                 return null;
             case LastingKind.FullDisk:
                 disk.Capacity = 0;
+                machine.WasFull = true;
                 return () => disk.Capacity = long.MaxValue;
             case LastingKind.WrongClock:
                 machine.Clock.Ahead = size;

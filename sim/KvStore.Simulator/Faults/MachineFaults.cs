@@ -105,6 +105,7 @@ internal sealed class MachineFaults(
         {
             case FaultKind.DiskFull:
                 disk.Capacity = disk.UsedBytes + (fault.Value % 4096);
+                machine.WasFull = true;
                 period.EndLater(fault, () => disk.Capacity = long.MaxValue);
                 break;
             case FaultKind.DiskStall:

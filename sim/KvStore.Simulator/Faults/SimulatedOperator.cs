@@ -100,6 +100,8 @@ internal sealed class SimulatedOperator(
             apart = 0;
         }
         ChooseDatabase();
+        foreach (var group in cluster.Machines.Where(static m => m.IsWanted).GroupBy(static m => m.Group))
+            GoOnWithoutCompleteCopy([.. group]);
         // After a mishap, kv keep must suffice.
         if (!cluster.Operator.HasSplitHistory)
             ForgetTheReplaced();
@@ -147,6 +149,37 @@ internal sealed class SimulatedOperator(
         coverage.Hit(Chose);
         cluster.Operator.Kept(kept);
         kept.Process!.Tell(queue, "KVDATA KEEP\n");
+    }
+
+    // Follows the nodes' advice once all of a group run, and none has a complete keyspace.
+    private void GoOnWithoutCompleteCopy(List<Machine> group)
+    {
+        var replicas = group.ConvertAll(static m => m.Process?.Replica);
+        if (replicas.Exists(static r => r is null or { Status.IsComplete: true } or { Persistence.IsRecovering: true }))
+            return;
+        if (replicas.TrueForAll(static r => r!.Administration.AwaitsSeeds))
+            group.ForEach(StopWaitingForSeeds);
+        else if (!replicas.Exists(static r => r!.Persistence.Rollback.IsRunning))
+            AcceptLargestPart(group.Select(static m => m.Process!));
+    }
+
+    private void StopWaitingForSeeds(Machine machine)
+    {
+        coverage.Hit("an operator turned wait-for-seeds off");
+        var configure = machine.Configure;
+        machine.Configure = settings => configure(settings) with { WaitsForSeeds = false };
+        cluster.Kill(machine);
+        cluster.Start(machine);
+    }
+
+    private void AcceptLargestPart(IEnumerable<NodeProcess> group)
+    {
+        var asking = group.Where(static p => p.Replica!.Administration.AwaitsConsent);
+        if (asking.MaxBy(static p => p.Replica!.Data.EntryCount) is not { } largest)
+            return;
+        coverage.Hit("an operator accepted a part of a load");
+        cluster.Operator.AcceptedParts[largest] = largest.Replica!.Administration.AwaitedMajority!;
+        largest.Tell(queue, "KVDATA KEEP\n");
     }
 
     private Machine? TheGreatest() =>

@@ -10,6 +10,8 @@ internal static class FaultText
     {
         var (a, b) = ($"n{machine + 1}", $"n{other + 1}");
         var time = string.Create(CultureInfo.InvariantCulture, $"{fault.Duration.TotalSeconds:0.###} s");
+        if (fault.Trigger is var (state, victims, delayMs))
+            return $"{delayMs} ms into the next {state}: {fault.Kind} of {victims}, for {time}";
         return fault.Kind switch
         {
             FaultKind.Kill => $"kill {a}, start it after {time}",

@@ -41,6 +41,8 @@ internal static class PlanText
                 $"a request takes up to {plan.Disks.MaxLatency.TotalMilliseconds} ms, {plan.Disks.StallProbability:P1} stall; a power cut loses one of [{string.Join(' ', plan.Disks.Losses)}]"));
         yield return ("replicas", Replica(plan.Replica));
         yield return ("clients", Clients(plan.Workload));
+        if (plan.HasRecoveries)
+            yield return ("settings", Settings(plan));
         if (plan.Overload is { } load)
         {
             yield return ("overload", Invariant($"{load.Writers} writers a node at {string.Join('/', load.Levels)}, ")
@@ -53,6 +55,12 @@ internal static class PlanText
                 + (liveness.TargetsLeader ? "; the leader takes the first machine's place" : ""));
         }
     }
+
+    private static string Settings(RunPlan plan) =>
+        Invariant($"voters {plan.Replica.LeastVoters}, no vote for {plan.NonVoter + 1}, ")
+        + Invariant($"wait-for-copy {plan.Replica.WaitsForCopy}, min-replicas-to-write {plan.MinReplicasToWrite}, ")
+        + Invariant($"wait-for-seeds {plan.Replica.WaitsForSeeds}, protocol-limit {plan.Replica.ProtocolLimit}, ")
+        + Invariant($"leader-timeout {plan.Replica.LeaderTimeoutMs} ms, forget-after {plan.Replica.ForgetAfterMs} ms");
 
     private static string Network(Network.LinkFaults links) =>
         Invariant(

@@ -91,6 +91,22 @@ internal sealed record RunPlan
     /// <summary>True if the nodes begin with the previous protocol, and may change builds at each start.</summary>
     public bool HasUpgrades { get; init; }
 
+    /// <summary>True if the plan is a <see cref="RecoveryPlan"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasRecoveries { get; init; }
+
+    /// <inheritdoc cref="Node.NodeSettings.MinReplicasToWrite"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int MinReplicasToWrite { get; init; }
+
+    /// <summary>For how long a peer counts for that; null for the default.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public TimeSpan? MinReplicasMaxLag { get; init; }
+
+    /// <summary>The index of a machine that takes no vote; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? NonVoter { get; init; }
+
     /// <summary>True if clients also mirror the database with KVWATCH.</summary>
     public bool HasWatchers { get; init; }
 
@@ -216,6 +232,14 @@ internal sealed record WorkloadPlan
     /// <summary>True if only read-modify-write commands need <see cref="Level"/>; the rest have level one.</summary>
     public bool HasDefaultLevels { get; init; }
 
+    /// <summary>The level of the rest that read, if it is not one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ConsistencyLevel PlainReads { get; init; }
+
+    /// <summary>The same for those that write.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ConsistencyLevel PlainWrites { get; init; }
+
     /// <summary>Which of the rest stay on their node. A saved plan that does not say so keeps them all there.</summary>
     public LocalCommands Local { get; init; } = LocalCommands.All;
 
@@ -238,5 +262,5 @@ internal sealed record WorkloadPlan
     /// <summary>The levels of a client's connection.</summary>
     [JsonIgnore]
     public ConsistencyLevels Levels =>
-        HasDefaultLevels ? new(ConsistencyLevel.One, ConsistencyLevel.One, Level) { Local = Local } : new(Level, Level);
+        HasDefaultLevels ? new(PlainReads, PlainWrites, Level) { Local = Local } : new(Level, Level);
 }

@@ -9,6 +9,7 @@ using KvStore.Simulator.Checks.Groups;
 using KvStore.Simulator.Checks.Leading;
 using KvStore.Simulator.Checks.Liveness;
 using KvStore.Simulator.Checks.Overload;
+using KvStore.Simulator.Checks.Recoveries;
 using KvStore.Simulator.Checks.Replicas;
 using KvStore.Simulator.Checks.Rest;
 using KvStore.Simulator.Cluster;
@@ -94,6 +95,12 @@ namespace KvStore.Simulator.Runs;
 // 40. With --resets, at most one node of a group leads at any moment.
 // 41. With --losses, every write that a client was told of survives. The next leader has those of a lost leader, and no
 //     other write of that leader takes effect later. With --copies, a node that returns discards no such write.
+// 42. A node never gives up a complete copy before it has another. Its folder keeps the old one during a load, and if
+//     it has to found a database, it does so on all of that copy. Only a damaged, replaced or full disk may take it.
+// 43. With --recoveries, a voter whose disk is intact gives up its vote only if the voters or an operator decide so.
+// 44. A node with a log founds a database on incomplete contents only on an operator's command, after it has said what
+//     is missing.
+// 45. With --recoveries --copies, the writes that a deposed leader had neither copied nor acknowledged never take effect.
 //
 // With groups, the invariants about replicas hold within each group, and those about clients across groups. A flush may
 // clear a key up to three times during its call.
@@ -135,6 +142,7 @@ internal sealed class Invariants
         view.Cluster.Accepted = TakeDown;
         view.Cluster.Recovered = machine => Each(machine, i => i.OnRecovered(machine));
         view.Cluster.RebuildBegun = machine => Each(machine, i => i.OnRebuildBegun(machine));
+        view.Cluster.Founded = machine => Each(machine, i => i.OnFounded(machine));
         view.Cluster.CommitsChanged = machine => Each(machine, i => i.OnCommitsChanged(machine));
         view.Cluster.Operator.Kept = machine => Each(machine, i => i.OnKept(machine));
         view.Cluster.Operator.Forgot = replica => Each(i => i.OnForgotten(replica));
@@ -219,6 +227,9 @@ internal sealed class Invariants
         new LeftOnDisk(view, (what, machine, left) => Each(machine, i => i.OnLeft(what, machine, left))),
         .. view.Groups.Select(static group => new AcknowledgedWritesSurvive(group)),
         new DiscardedDataIsSetAside(view),
+        new CompleteCopiesStay(view),
+        new VotesStay(view),
+        new IncompleteDataIsNotServed(view),
         .. view.Groups.Select(static group => new ReturnsAreWhole(group)),
         new TruthfulErrors(view),
         new CalmClustersAnswer(view),
@@ -234,6 +245,7 @@ internal sealed class Invariants
         new OnlyCommittedIsSeen(view),
         .. view.Groups.Select(static group => new BadLinksKeepOneLeader(group)),
         .. view.Groups.Select(static group => new CopiesSurviveALoss(group)),
+        .. view.Groups.Select(static group => new UncopiedWritesStayLost(group)),
         new LeaderIsLinearizable(view),
         new WatchedKeysAreUnchanged(view),
         new RequestsRunOnce(view),

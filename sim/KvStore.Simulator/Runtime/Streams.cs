@@ -89,6 +89,12 @@ internal sealed class Streams(long seed)
     /// <summary>The sizes and the lost nodes of a run that waits for copies.</summary>
     public Random Losses { get; } = Of(seed, 95);
 
+    /// <summary>The first and second faults of a run with faults during recovery.</summary>
+    public Random Recoveries { get; } = Of(seed, 96);
+
+    /// <summary>The settings of such a run.</summary>
+    public Random Settings { get; } = Of(seed, 97);
+
     /// <summary>Latencies and faults of a disk's reads of cold values.</summary>
     public static Random ValueReads(long seed, int machine) => Of(seed, 1_000 + machine);
 
