@@ -12,7 +12,7 @@ internal static class Majorities
 
     /// <summary>Whether the replica hears most voters of its own group.</summary>
     public static bool HasOwn(Replica replica) => new Voters(VotersOf(replica)).IsMajority(
-        replica.Status.Registry.Current.Count(e => Votes(replica.Status.Registry, e) && IsHeard(replica, e)));
+        replica.Status.Registry.Current.Count(e => Votes(replica.Status.Registry, e) && IsPresent(replica, e)));
 
     /// <summary>Whether a replica has a vote, or one is reserved for its name.</summary>
     public static bool Votes(ReplicaRegistry registry, RegisteredReplica entry) =>
@@ -28,6 +28,6 @@ internal static class Majorities
     /// <summary>The nodes of all groups that were heard within the leader timeout, this one included.</summary>
     public static IEnumerable<NodeHeartbeat> LiveNodes(Replica replica) => replica.Groups.Present;
 
-    public static bool IsHeard(Replica replica, RegisteredReplica entry) =>
+    public static bool IsPresent(Replica replica, RegisteredReplica entry) =>
         entry.ReplicaId == replica.Status.ReplicaId || replica.Health.IsPresent(entry.Incarnation);
 }

@@ -19,7 +19,7 @@ internal sealed class OwnSide(Func<Cluster> current, Replica replica, SplitWatch
         var hasGroups = state.Members.Any(static m => GroupRoles.GroupOf(m.Roles) != SlotMap.DefaultGroup);
         var replicas = hasGroups
             ? Majorities.LiveNodes(replica).Select(static n => n.ReplicaId)
-            : replica.Status.Registry.Current.Where(e => Majorities.IsHeard(replica, e))
+            : replica.Status.Registry.Current.Where(e => Majorities.IsPresent(replica, e))
                 .Select(static e => e.ReplicaId);
         // The peers know the folder's id, even if its own registry is unreadable.
         if (SeeksDonor)

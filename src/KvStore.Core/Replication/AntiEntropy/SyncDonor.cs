@@ -244,7 +244,7 @@ internal sealed class SyncDonor(
             var entries = request.Step == TransferStep.List ? 0 : _count;
             donor.Context.Counters.EntriesSent += entries;
             if (donor.Peers.Find(request.Replica) is { } receiver)
-                receiver.EntriesSent += entries;
+                receiver.Sync.OnSent(entries);
             _length = 0;
             _count = 0;
         }

@@ -68,12 +68,12 @@ internal sealed partial class SyncReceiver(
     {
         if (context.Stage.HasStoppedLoading)
             return;
-        donor.DueSync = SyncSessionReason.None;
+        donor.Sync.OnBegun();
         var isWhole = !context.Stage.IsServing && contents.Keyspace.Count * WorthComparing <= donor.Entries;
         _session = new SyncSession(donor.Replica, ++_sessions, reason, isWhole, peers.Registry.Hash)
         {
             DonorVote = donor.Vote,
-            DonorBeyond = donor.WantedBeyond,
+            DonorBeyond = donor.Sync.WantedBeyond,
             OwnCommit = stream.Origins.AppliedOf(peers.Registrations.CommitOrigin),
         };
         _registry = peers.Registry.Hash;
@@ -153,7 +153,7 @@ internal sealed partial class SyncReceiver(
                 && !context.Markers.MayRepeat(donor.Replica, ref range.Marker))
                 continue;
             // A donor that has also stopped sending statuses must not delay the sessions that a change of voters needs.
-            var isSilent = context.Stage.IsServing && !donor.Health.IsHeard;
+            var isSilent = context.Stage.IsServing && !donor.IsHeard;
             if (!range.IsPausing
                 && (++range.Attempts >= MaxAttempts || isSilent || donor.Health.IsStuck || MayChange(donor)))
             {
@@ -178,7 +178,7 @@ internal sealed partial class SyncReceiver(
         {
             // The first answer may be of the old registry, and ignored. Starting again is faster than its timeout.
             _session = null;
-            peers.Find(session.Donor)?.ScheduleSync(session.Reason);
+            peers.Find(session.Donor)?.Sync.Schedule(session.Reason);
         }
     }
 
@@ -187,7 +187,7 @@ internal sealed partial class SyncReceiver(
 
     // Each loss costs a timeout, so a loading replica first tries every other donor once.
     private bool MayChange(Peer donor) => !context.Stage.IsServing && peers.Serving().Any(
-        other => other != donor && other is { FailedTransfers: 0, Health: { IsHeard: true, IsStuck: false } }
+        other => other != donor && other is { Sync.Failures: 0, Health: { IsHeard: true, IsStuck: false } }
             && peers.Registrations.IsAgreed(other.Replica));
 
     /// <summary>Claims what the donor held, where everything has been compared and merged.</summary>
@@ -215,18 +215,15 @@ internal sealed partial class SyncReceiver(
         stream.Cover(session.Vector!, session.Donor);
         if (peers.Find(session.Donor) is not { } donor)
             return;
-        donor.LastSyncSession = session.Id;
-        if (!session.IsPartial)
-            donor.ComparedAtCommit =
-                Math.Min(session.OwnCommit, session.Vector![peers.Registrations.CommitOrigin].Number);
+        var sharedCommit = Math.Min(session.OwnCommit, session.Vector![peers.Registrations.CommitOrigin].Number);
         if (session.IsPartial)
-            donor.RetryMs = context.ElapsedMs + SuspectRepair.RetryMs;
+            donor.Sync.OnPartlyCompleted(session.Id, context.ElapsedMs + SuspectRepair.RetryMs);
         else
-            (donor.GatheredUnder, donor.GatheredBeyond) = (session.Registry, session.DonorBeyond);
+            donor.Sync.OnCompleted(session.Id, session.Registry, session.DonorBeyond, sharedCommit);
         if (!context.Stage.IsComplete)
             peers.Registrations.Donor = donor.ReplicaId;
-        if (donor is { Repair: { } repair, DueSync: not SyncSessionReason.Requested })
-            donor.Repair = session.Advance(repair, isDone: true);
+        if (donor.Sync is { Repair: { } repair, Due: not SyncSessionReason.Requested })
+            donor.Sync.OnRepaired(session.Advance(repair, isDone: true));
     }
 
     /// <summary>What the donors of a keyspace that was not complete had collected is what this one knows of.</summary>
@@ -247,10 +244,9 @@ internal sealed partial class SyncReceiver(
         context.Counters.SyncSessionsFailed++;
         if (peers.Find(session.Donor) is not { } donor)
             return;
-        donor.FailedTransfers++;
-        donor.RetryMs = context.ElapsedMs + context.Settings.RequestTimeoutMs;
+        donor.Sync.OnFailed(retryMs: context.ElapsedMs + context.Settings.RequestTimeoutMs);
         if (session.Reason is not (SyncSessionReason.Loading or SyncSessionReason.Periodic))
-            donor.ScheduleSync(session.Reason);
+            donor.Sync.Schedule(session.Reason);
     }
 
     /// <summary>

@@ -24,12 +24,12 @@ internal sealed class SyncScheduler(
     public SyncSessionView? Current => receiver.SyncSession?.View(peers.Find(receiver.SyncSession.Donor)?.Member ?? "");
 
     /// <summary>Peers that a session is to be had with, behind the one under way.</summary>
-    public int Due => peers.All.Count(static p => p.DueSync != SyncSessionReason.None);
+    public int Due => peers.All.Count(static p => p.Sync.Due != SyncSessionReason.None);
 
     /// <summary>The sessions that were asked for last, one for each peer, ordered by name.</summary>
     public IReadOnlyList<RepairView> Repairs =>
         [
-            .. peers.All.Where(static p => p.Repair is not null)
+            .. peers.All.Where(static p => p.Sync.Repair is not null)
                 .Select(View)
                 .OrderBy(static v => v.Peer, StringComparer.Ordinal),
         ];
@@ -40,9 +40,7 @@ internal sealed class SyncScheduler(
         var scheduled = 0;
         foreach (var peer in peers.Serving())
         {
-            peer.ScheduleSync(SyncSessionReason.Requested);
-            peer.EntriesSent = 0;
-            peer.Repair = RepairView.Waiting(peer.Name);
+            peer.Sync.RequestRepair(peer.Name);
             scheduled++;
         }
         StartDue();
@@ -54,7 +52,7 @@ internal sealed class SyncScheduler(
     {
         if (peers.Find(invite.Replica) is not { } peer)
             return;
-        peer.ScheduleSync(SyncSessionReason.Invited);
+        peer.Sync.Schedule(SyncSessionReason.Invited);
         StartDue();
     }
 
@@ -63,7 +61,7 @@ internal sealed class SyncScheduler(
     {
         Hurry();
         if (context.Stage.IsServing)
-            peer.ScheduleSync(SyncSessionReason.Gap);
+            peer.Sync.Schedule(SyncSessionReason.Gap);
         else if (receiver.SyncSession is null && registrations.IsAgreed(peer.Replica))
             receiver.Start(peer, SyncSessionReason.Loading);
         StartDue();
@@ -81,7 +79,7 @@ internal sealed class SyncScheduler(
             context.Identity.Incarnation.Value ^ 0x9e3779b97f4a7c15, ++_intervals ^ 0xd6e8feb86659fd93) % 1024);
         _nextIntervalMs = context.ElapsedMs + interval - (interval / 4 * jitter / 1024);
         if (!isFirst)
-            NextServing()?.ScheduleSync(SyncSessionReason.Periodic);
+            NextServing()?.Sync.Schedule(SyncSessionReason.Periodic);
     }
 
     /// <summary>Asks a peer for what was in slots whose memory has changed by itself.</summary>
@@ -95,7 +93,7 @@ internal sealed class SyncScheduler(
         if (NextServing() is not { } peer)
             return;
         _nextSuspectMs = context.ElapsedMs + SuspectRepair.RetryMs;
-        peer.ScheduleSync(SyncSessionReason.Suspect);
+        peer.Sync.Schedule(SyncSessionReason.Suspect);
         StartDue();
     }
 
@@ -103,7 +101,7 @@ internal sealed class SyncScheduler(
     public void CheckMissing()
     {
         _isRefetching = (context.Stage.IsServing && peers.Serving().Any() && contents.Expiry.MarkEarly())
-            || (_isRefetching && peers.All.Any(p => p.Health.IsHeard && MayFetchMissing(p)));
+            || (_isRefetching && peers.All.Any(p => p.IsHeard && MayFetchMissing(p)));
         var (now, ever) = contents.Keyspace.Missing;
         if (ever == _missed || !context.Stage.IsServing)
             return;
@@ -111,19 +109,19 @@ internal sealed class SyncScheduler(
         if (now == 0)
             return;
         foreach (var peer in peers.Serving())
-            peer.ScheduleSync(SyncSessionReason.Returned);
+            peer.Sync.Schedule(SyncSessionReason.Returned);
     }
 
     /// <summary>Whether values are missing here, and a session that may bring them from a peer is yet to end.</summary>
     public bool MayFetchMissing(Peer peer) =>
         contents.Keyspace.Missing is { Now: > 0, Ever: var ever }
-        && (ever != _missed || peer.DueSync != SyncSessionReason.None || receiver.SyncSession?.Donor == peer.Replica);
+        && (ever != _missed || peer.Sync.Due != SyncSessionReason.None || receiver.SyncSession?.Donor == peer.Replica);
 
     /// <summary>Whether values of these ranges may be absent here although a peer has them.</summary>
     public bool MayLackValues(RangeSet ranges) =>
         ClockFault is not null
         || (!contents.Keyspace.RangesWithMissing.Within(ranges).IsEmpty
-            && peers.All.Any(p => MayFetchMissing(p) || !peers.IsReachable(p)));
+            && peers.All.Any(p => MayFetchMissing(p) || !p.IsReachable));
 
     /// <summary>Lets the running session go on without pauses, because commits may wait for it or the next.</summary>
     public void Hurry() => receiver.SyncSession?.DelaysGap = true;
@@ -132,31 +130,31 @@ internal sealed class SyncScheduler(
     public void StartDue()
     {
         if (!context.Stage.IsServing || !registrations.IsRegistered
-            || peers.All.All(static p => p.DueSync == SyncSessionReason.None))
+            || peers.All.All(static p => p.Sync.Due == SyncSessionReason.None))
             return;
         var due = peers.Serving()
             .Where(
-                p => p.DueSync != SyncSessionReason.None
-                    && (p.DueSync >= SyncSessionReason.Gap || !AwaitsBackfill(p))
-                    && p.Health.IsHeard
-                    && p.RetryMs <= context.ElapsedMs
+                p => p.Sync.Due != SyncSessionReason.None
+                    && (p.Sync.Due >= SyncSessionReason.Gap || !AwaitsBackfill(p))
+                    && p.IsHeard
+                    && p.Sync.RetryMs <= context.ElapsedMs
                     && registrations.IsAgreed(p.Replica))
             .OrderBy(static p => p.Health is { IsStuck: true } or { Disk.IsFault: true })
-            .ThenByDescending(static p => p.DueSync)
-            .ThenByDescending(static p => p.DueSync == SyncSessionReason.Gap ? p.Health.Promptness : 0)
+            .ThenByDescending(static p => p.Sync.Due)
+            .ThenByDescending(static p => p.Sync.Due == SyncSessionReason.Gap ? p.Health.Promptness : 0)
             // Peers whose sessions keep failing must not take every turn.
-            .ThenBy(static p => p.RetryMs)
-            .ThenBy(static p => p.LastSyncSession)
+            .ThenBy(static p => p.Sync.RetryMs)
+            .ThenBy(static p => p.Sync.LastSession)
             .ThenBy(static p => p.Replica)
             .FirstOrDefault();
-        if (due is { DueSync: SyncSessionReason.Gap })
+        if (due is { Sync.Due: SyncSessionReason.Gap })
             Hurry();
         // A round may wait for the gap, so a donor behind a bad link must not keep the only session.
-        if (due is { DueSync: SyncSessionReason.Gap } && receiver.SyncSession is { } running
+        if (due is { Sync.Due: SyncSessionReason.Gap } && receiver.SyncSession is { } running
             && peers.Find(running.Donor)?.Health.Promptness < due.Health.Promptness)
             receiver.GiveUp(running);
         if (due is not null && receiver.SyncSession is null)
-            receiver.Start(due, due.DueSync);
+            receiver.Start(due, due.Sync.Due);
     }
 
     // A session would show a dead process's last transactions entry by entry. If no backlog has them, it is a gap.
@@ -164,15 +162,15 @@ internal sealed class SyncScheduler(
         && theirs.Value.Number > origins.AppliedOf(theirs.Key) && origins.Find(theirs.Key) is not { IsClosed: true });
 
     private Peer? NextServing() =>
-        peers.Serving().OrderBy(static p => p.LastSyncSession).ThenBy(static p => p.Replica).FirstOrDefault();
+        peers.Serving().OrderBy(static p => p.Sync.LastSession).ThenBy(static p => p.Replica).FirstOrDefault();
 
     private RepairView View(Peer peer)
     {
-        var view = peer.Repair! with { Sent = peer.EntriesSent };
+        var view = peer.Sync.Repair! with { Sent = peer.Sync.EntriesSent };
         if (view.IsDone)
             return view;
         // The session is had all the same when the peer reports again; a client that watches need not wait for that.
-        if (!peers.IsReachable(peer) || peer.Health.StatusAgeMs >= context.Settings.SilenceMs)
+        if (!peer.IsReachable || peer.Health.StatusAgeMs >= context.Settings.SilenceMs)
             return view.Failed();
         return receiver.SyncSession is { } session && session.Donor == peer.Replica
             ? session.Advance(view, isDone: false)

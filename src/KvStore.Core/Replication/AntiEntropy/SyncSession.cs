@@ -46,7 +46,7 @@ internal sealed class SyncSession(IncarnationId donor, ulong id, SyncSessionReas
     /// <summary>Where the donor stood as a voter before the session began.</summary>
     public VoteState DonorVote { get; init; }
 
-    /// <summary>The donor's <see cref="Peer.WantedBeyond"/> before the session began.</summary>
+    /// <summary>The donor's <see cref="PeerSync.WantedBeyond"/> before the session began.</summary>
     public VersionVector DonorBeyond { get; init; } = VersionVector.Empty;
 
     /// <summary>This replica's commit index before the session began.</summary>

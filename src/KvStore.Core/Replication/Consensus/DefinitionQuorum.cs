@@ -117,7 +117,7 @@ internal sealed class DefinitionQuorum(ReplicaContext context, Peers peers, Elec
     // An older build reports only in its status what it has, and not whether that is synced.
     private bool HasConfirmed(RegisteredReplica voter, Confirmation confirmation) =>
         !MayAskPeers && peers.Find(voter.Incarnation) is { } peer
-            ? peer.Ready && peer.Health.IsHeard && peer.DefinitionsHash == context.DefinitionsHash
+            ? peer.Ready && peer.IsHeard && peer.DefinitionsHash == context.DefinitionsHash
             : _answers.TryGetValue(voter.ReplicaId, out var answer)
                 && answer.Registry == electorate.Registry && answer.Number >= confirmation.Number;
 }

@@ -186,7 +186,7 @@ internal sealed partial class Electorate(
             if (_gathered.TryGetValue(other.ReplicaId, out var donor) && !tail.Includes(donor.Undecided))
                 context.Outbox.SendAtOnce(peer.Replica, new Prepare(context.Identity.Incarnation, Registry, default));
             else if (Gathered(other.ReplicaId) is null || (peer.Vote.Epoch == _epoch && donor.Epoch != _epoch))
-                peer.ScheduleSync(SyncSessionReason.Returned);
+                peer.Sync.Schedule(SyncSessionReason.Returned);
         }
     }
 
@@ -291,7 +291,7 @@ internal sealed partial class Electorate(
     // Null for a replica that has not been heard lately.
     private VoteState? StateOf(RegisteredReplica replica) =>
         replica.ReplicaId == context.Identity.ReplicaId ? registrations.Vote
-            : peers.Find(replica.Incarnation) is { } peer && peer.Health.IsHeard ? peer.Vote
+            : peers.Find(replica.Incarnation) is { } peer && peer.IsHeard ? peer.Vote
             : null;
 
     private static string Names(IEnumerable<RegisteredReplica> replicas) =>

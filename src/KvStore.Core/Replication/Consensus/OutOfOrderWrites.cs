@@ -26,7 +26,7 @@ internal sealed class OutOfOrderWrites(
     {
         if (held.Count == 0 || holder == context.Identity.Incarnation)
             return true;
-        var gathered = peers.Find(holder)?.GatheredBeyond ?? VersionVector.Empty;
+        var gathered = peers.Find(holder)?.Sync.GatheredBeyond ?? VersionVector.Empty;
         foreach (var (origin, mark) in held.Marks)
         {
             if (gathered[origin].Number < mark.Number && !HasUpTo(origin, mark.Clock))
@@ -41,8 +41,7 @@ internal sealed class OutOfOrderWrites(
     {
         if (Covers(holder, held) || peers.Find(holder) is not { } peer)
             return;
-        peer.WantedBeyond = held;
-        peer.ScheduleSync(SyncSessionReason.Gap);
+        peer.Sync.Want(held);
     }
 
     private bool HasUpTo(IncarnationId origin, ulong clock) =>

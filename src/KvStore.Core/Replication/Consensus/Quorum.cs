@@ -225,8 +225,8 @@ public sealed class Quorum
         var count = 0;
         foreach (var peer in _peers.All)
         {
-            var reached = onDisk ? peer.Synced[_context.Identity.Incarnation].Number : peer.Acknowledged;
-            if (peer.Ready && reached >= number && _peers.IsReachable(peer) && Has(peer, forwarded, onDisk))
+            var reached = onDisk ? peer.Synced[_context.Identity.Incarnation].Number : peer.Progress.Acknowledged;
+            if (peer.Ready && reached >= number && peer.IsReachable && Has(peer, forwarded, onDisk))
                 count++;
         }
         return count;
@@ -236,7 +236,7 @@ public sealed class Quorum
         forwarded is null || forwarded.Marks.All(mark => onDisk
             ? Includes(peer.Synced, mark)
             : peer.Replica == mark.Leader
-                || (peer.LastReport.Origin == mark.Leader && peer.LastReport.Applied >= mark.Number)
+                || (peer.Progress.LastReport.Origin == mark.Leader && peer.Progress.LastReport.Applied >= mark.Number)
                 || Includes(peer.Vector, mark));
 
     // This replica applied the writes before it answered, and forgets an origin only once every replica has synced it.

@@ -44,13 +44,15 @@ internal sealed class RenewedValues(ReplicaContext context, Peers peers, Content
 
     /// <summary>Whether this replica has a peer's values that committed entries up to a number have renewed.</summary>
     public bool HasCommitted(IncarnationId holder, long number) =>
-        holder == Self || contents.Keyspace.Missing.Now == 0 || (peers.Find(holder)?.ComparedAtCommit ?? 0) >= number;
+        holder == Self
+        || contents.Keyspace.Missing.Now == 0
+        || (peers.Find(holder)?.Sync.ComparedAtCommit ?? 0) >= number;
 
     /// <summary>Schedules the session that brings them, unless this replica has them.</summary>
     public void FetchCommitted(IncarnationId holder, long number)
     {
         if (!HasCommitted(holder, number))
-            peers.Find(holder)?.ScheduleSync(SyncSessionReason.Gap);
+            peers.Find(holder)?.Sync.Schedule(SyncSessionReason.Gap);
     }
 
     /// <summary>Takes in any peer message.</summary>

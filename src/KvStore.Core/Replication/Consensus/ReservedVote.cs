@@ -26,7 +26,7 @@ internal sealed class ReservedVote(
             return;
         // Writes below consensus that no peer has come back by the merge, under other numbers.
         tail.Suspend(peers.All
-            .Where(peer => peer.Complete && peer.Health.IsHeard && theirs.IsCurrent(peer.Replica))
+            .Where(peer => peer.Complete && peer.IsHeard && theirs.IsCurrent(peer.Replica))
             .Select(static peer => peer.Vector)
             .Aggregate(VersionVector.Empty, VersionVector.Max));
     }

@@ -11,7 +11,7 @@ internal sealed class VoterRoll(ReplicaContext context, Registrations registrati
 
     // A node that is loading may be about to take its own vote back.
     private IEnumerable<RegisteredReplica> Unclaimed => Registry.ReservedVotes
-        .Where(e => !peers.All.Any(peer => peer.Name == e.Name && !peer.Ready && peer.Health.IsHeard));
+        .Where(e => !peers.All.Any(peer => peer.Name == e.Name && !peer.Ready && peer.IsHeard));
 
     /// <summary>Whether this replica, which has loaded, may become an additional voter.</summary>
     public bool MayTake()
@@ -93,13 +93,13 @@ internal sealed class VoterRoll(ReplicaContext context, Registrations registrati
 
     /// <summary>Whether voters are present, but none of them could install the current epoch so far.</summary>
     public bool IsChangePending(Electorate electorate) =>
-        electorate.Voters.Any(IsPresent) && !electorate.Voters.Any(electorate.HasInstalled);
+        electorate.Voters.Any(CanTakePart) && !electorate.Voters.Any(electorate.HasInstalled);
 
     /// <summary>
     /// One that votes, or has voted, and serves nobody at the moment, or does not know yet what this replica knows.
     /// </summary>
     private RegisteredReplica? FindAbsent(ReplicaRegistry registry) => registry.Current.FirstOrDefault(
-        e => e.VoteChanges > 0 && e.ReplicaId != context.Identity.ReplicaId && !IsPresent(e));
+        e => e.VoteChanges > 0 && e.ReplicaId != context.Identity.ReplicaId && !CanTakePart(e));
 
     // Its predecessor's vote is gone, and one more than an even number of voters have the same majority.
     private bool RefillsGroup(RegisteredReplica self) =>
@@ -108,13 +108,11 @@ internal sealed class VoterRoll(ReplicaContext context, Registrations registrati
         && Registry.Current.Count(static e => e.Votes) % 2 == 0;
 
     private bool HasMajority(Electorate electorate) => electorate.Total.IsMajority(electorate.Voters.Count(
-        e => (e.ReplicaId == context.Identity.ReplicaId || IsPresent(e)) && electorate.HasInstalled(e)));
+        e => (e.ReplicaId == context.Identity.ReplicaId || CanTakePart(e)) && electorate.HasInstalled(e)));
 
     private bool HasPredecessor(RegisteredReplica self) => Registry.Current.Any(e => e.Votes && e.Name == self.Name);
 
-    private bool IsPresent(RegisteredReplica entry) =>
-        peers.Find(entry.Incarnation) is { Ready: true } peer
-        && peers.IsReachable(peer)
-        && peer.Health.IsHeard
+    private bool CanTakePart(RegisteredReplica entry) =>
+        peers.Find(entry.Incarnation) is { Ready: true, IsReachable: true, IsHeard: true }
         && registrations.IsAgreed(entry.Incarnation);
 }

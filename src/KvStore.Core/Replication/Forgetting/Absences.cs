@@ -17,7 +17,7 @@ internal sealed class Absences(
 
     /// <summary>By its data, so a restarted node counts while it still reads its log.</summary>
     public bool IsHeard(ReplicaId replica) => replica == context.Identity.ReplicaId
-        || peers.All.Any(p => p.ReplicaId == replica && p is { Health.IsHeard: true, Divergence: null });
+        || peers.All.Any(p => p.ReplicaId == replica && p is { IsHeard: true, Divergence: null });
 
     public long SilentMs(ReplicaId replica) => _all.GetValueOrDefault(replica)?.SilentMs ?? 0;
 

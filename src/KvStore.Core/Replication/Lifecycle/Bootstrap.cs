@@ -229,17 +229,17 @@ internal sealed class Bootstrap(
     {
         if (peers.Find(chosen.Replica) != chosen || !chosen.Ready)
             return false;
-        if (!peers.IsReachable(chosen) || !chosen.Health.IsHeard)
+        if (!chosen.IsReachable || !chosen.IsHeard)
             return false;
         return !chosen.Health.IsStuck || rival.Health.IsStuck;
     }
 
     private Peer? ChooseDonor() =>
         peers.Serving()
-            .Where(p => HoldsCollected(p) && !IsLeftOut(p) && (!context.Stage.IsComplete || p.Health.IsHeard))
+            .Where(p => HoldsCollected(p) && !IsLeftOut(p) && (!context.Stage.IsComplete || p.IsHeard))
             .OrderBy(static p => p.Health.IsStuck)
             .ThenBy(p => peers.Registrations.IsAgreed(p.Replica) ? 0 : peers.Registry.IsCurrent(p.Replica) ? 1 : 2)
-            .ThenBy(static p => p.FailedTransfers)
+            .ThenBy(static p => p.Sync.Failures)
             // A peer whose clock is wrong is not eligible.
             .ThenBy(static p => !p.Leader.IsEligible)
             // One that has just started may be in a crash loop.
@@ -247,7 +247,7 @@ internal sealed class Bootstrap(
             .ThenBy(static p => p.Member, StringComparer.Ordinal)
             .FirstOrDefault();
 
-    private bool IsCandidate(Peer peer) => peers.IsReachable(peer) && HasUsableContents(peer);
+    private bool IsCandidate(Peer peer) => peer.IsReachable && HasUsableContents(peer);
 
     private bool HaveAllNothingToGive() => peers.Members.All(m => HasNothingToGive(m.Key, m.Value));
 

@@ -16,7 +16,7 @@ internal sealed class Disputes(
     // An operator has decided against a peer that is forgotten without a vote, but across a fork that may be mutual.
     private IEnumerable<Peer> Diverged => peers.All.Where(p => p.Divergence is { IsKept: false } divergence
         && divergence.Own == context.Identity.ReplicaId
-        && peers.IsReachable(p)
+        && p.IsReachable
         && (peers.Registry.Find(p.ReplicaId) is not { Forgotten: true, IsForgottenByVote: false }
             || CanDropRegistry(p)));
 
@@ -38,7 +38,7 @@ internal sealed class Disputes(
             return $"'{unaware.Name}' may have forgotten this node. If this error lasts, run kv keep there, "
                 + "and restore the file that this node then sets aside.";
         // Only such a peer itself knows whether it has lost data, or just reports late.
-        var behind = peers.All.Where(p => p is { Complete: true, Health.IsHeard: true } && !peers.HasDivergentHistory(p)
+        var behind = peers.All.Where(p => p is { Complete: true, IsHeard: true } && !peers.HasDivergentHistory(p)
             && !p.Vector.CoversCollected(context.Watermark.Collected)).ToList();
         var lost = peers.Registry.Current
             .Where(e => IsReplaced(e) || diverged.Exists(p => p.ReplicaId == e.ReplicaId)).ToList();
@@ -67,9 +67,9 @@ internal sealed class Disputes(
     // Its node runs on another data folder, and this replica is not it.
     private bool IsReplaced(RegisteredReplica entry) =>
         entry.ReplicaId != context.Identity.ReplicaId
-        && !peers.All.Any(p => p.ReplicaId == entry.ReplicaId && p.Health.IsHeard)
+        && !peers.All.Any(p => p.ReplicaId == entry.ReplicaId && p.IsHeard)
         && (entry.Name == context.Identity.Name
-            || peers.All.Any(p => p is { Complete: true, Health.IsHeard: true } && p.Name == entry.Name));
+            || peers.All.Any(p => p is { Complete: true, IsHeard: true } && p.Name == entry.Name));
 
     private RivalDatabase? OtherGeneration()
     {
@@ -77,7 +77,7 @@ internal sealed class Disputes(
             return null;
         var own = OwnSide(peers.Registry.FoundedMs);
         var other = new DisputeSide(
-            peers.All.Where(p => p.Ready && p.Generation == theirs.Generation && peers.IsReachable(p)).Select(Describe),
+            peers.All.Where(p => p.Ready && p.Generation == theirs.Generation && p.IsReachable).Select(Describe),
             theirs.FoundedMs);
         var lead = other.Names.Length - peers.Serving().Count() - (context.Stage.IsServing ? 1 : 0);
         return own.Against(
@@ -100,7 +100,7 @@ internal sealed class Disputes(
     }
 
     private DisputeSide OwnSide(long foundedMs) => new(
-        peers.All.Where(p => p.Complete && peers.IsReachable(p) && !peers.HasDivergentHistory(p)).Select(Describe)
+        peers.All.Where(p => p.Complete && p.IsReachable && !peers.HasDivergentHistory(p)).Select(Describe)
             .Append(new(
                 context.Identity.Name,
                 GatewayAddress.Of(board.Gateway, context.Identity.Member),

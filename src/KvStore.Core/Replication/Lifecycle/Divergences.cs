@@ -102,8 +102,7 @@ internal sealed class Divergences(
     {
         if (peers.Find(history.Replica) is not { } peer || peers.Registry.DivergesFrom(peer.Generation))
             return;
-        peer.TermStarts = history.Starts;
-        (peer.AreTermsCurrent, peer.TermsComparedBy) = (true, ReplicaId.None);
+        peer.Terms.OnHistory(history.Starts);
         Judge(peer);
     }
 
@@ -187,7 +186,7 @@ internal sealed class Divergences(
     private bool MayMerge(RegistryUpdate update)
     {
         // The rest of the side that this replica has left may not have yielded yet.
-        if (!context.Stage.IsComplete && peers.Find(_keeper) is { Ready: true, Health.IsHeard: true } keeper
+        if (!context.Stage.IsComplete && peers.Find(_keeper) is { Ready: true, IsHeard: true } keeper
             && update.Registry.Find(keeper.ReplicaId) is { Forgotten: true })
             return false;
         if (peers.Find(update.Replica) is not { } peer)
@@ -227,9 +226,9 @@ internal sealed class Divergences(
     }
 
     private Peer? FindServing(ReplicaId? replica) =>
-        peers.All.FirstOrDefault(p => p.ReplicaId == replica && p is { Ready: true, Health.IsHeard: true });
+        peers.All.FirstOrDefault(p => p.ReplicaId == replica && p is { Ready: true, IsHeard: true });
 
-    private OriginMark[] CommitsOf(Peer peer) => [.. peer.TermStarts, peer.Status?.Applied[CommitOrigin] ?? default];
+    private OriginMark[] CommitsOf(Peer peer) => [.. peer.Terms.Starts, peer.Status?.Applied[CommitOrigin] ?? default];
 
     private static bool IsOutvoted(ReplicaId replica, ReplicaRegistry registry) =>
         registry.Find(replica) is { IsForgottenByVote: true };
@@ -284,8 +283,7 @@ internal sealed class Divergences(
             return;
         // The last commits count too, because the starts may be lost or too old.
         var own = commits.Terms.All.Append(commits.Mark);
-        var starts = peer.TermsComparedBy == Self ? [] : peer.TermStarts;
-        peer.TermsComparedBy = Self;
+        var starts = peer.Terms.TakeUncompared(Self);
         if (FindLater(own, starts.Append(last)) is > 0 and var number)
         {
             Report(peer.ReplicaId, peer.Name, number);

@@ -95,7 +95,7 @@ internal sealed class Generations(
             if (peer is { Ready: true, Standing: { } theirs }
                 && theirs.Generation == peer.Generation
                 && peers.Registry.DivergesFrom(peer.Generation)
-                && peers.IsReachable(peer)
+                && peer.IsReachable
                 && DivergentHistory.Judge(Standing, theirs) == GenerationVerdict.Undecided)
                 return theirs;
         }

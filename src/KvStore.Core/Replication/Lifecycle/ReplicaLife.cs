@@ -79,7 +79,7 @@ internal sealed class ReplicaLife(
 
     public void OnStatus(ReplicaStatus status)
     {
-        var wasHeard = peers.Find(status.Replica) is { Health.IsHeard: true };
+        var wasHeard = peers.Find(status.Replica) is { IsHeard: true };
         if (!TryNote(status))
             return;
         Load();
@@ -148,8 +148,8 @@ internal sealed class ReplicaLife(
         var before = peer.Vector;
         var isNews = peer.Health.StatusAgeMs >= context.Settings.StatusIntervalMs / 2;
         var hasBegun = status.Ready && !peer.Ready;
-        peer.Note(status);
-        peers.Guard.Note(peer, status);
+        peer.Note(status, context.Time.WallMs);
+        peer.Identity.OnStatus(status, context);
         var isRejected = Divergences.Rejects(peer, status);
         peers.Health.OnStatus(status, isOfThisDatabase: !peers.HasDivergentHistory(peer));
         if (isRejected)
@@ -164,7 +164,7 @@ internal sealed class ReplicaLife(
         if (isNews)
             stream.NoteMissed(before, status.Applied);
         if (context.Stage.IsServing && hasBegun)
-            peer.ScheduleSync(SyncSessionReason.Returned);
+            peer.Sync.Schedule(SyncSessionReason.Returned);
         stream.Origins.Observe(status);
         stream.NoteAcknowledged(peer, status.Applied[context.Identity.Incarnation].Number);
         Register(peer, status);

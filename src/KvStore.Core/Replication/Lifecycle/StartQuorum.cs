@@ -57,7 +57,7 @@ internal sealed class StartQuorum(ReplicaContext context, Registrations registra
             return obstacle;
         if (!context.Settings.WaitsForMajority)
             return null;
-        var others = peers.All.Where(peer => peer.Health.IsHeard && peers.IsReachable(peer)).ToList();
+        var others = peers.All.Where(peer => peer.IsHeard && peer.IsReachable).ToList();
         // By name, so that a node on a replaced disk stands for the voter that it was.
         var votes = registrations.Registry.Current.Where(static e => e.Complete)
             .Concat(registrations.Registry.ReservedVotes)
@@ -87,7 +87,7 @@ internal sealed class StartQuorum(ReplicaContext context, Registrations registra
         var voters = registrations.Registry.Current.Where(static e => e.Votes)
             .Concat(registrations.Registry.ReservedVotes).ToList();
         // A node that has loaded again has a new id, so its reserved vote goes by its name.
-        var present = peers.All.Where(p => p.Complete && p.Health.IsHeard && !peers.HasDivergentHistory(p))
+        var present = peers.All.Where(p => p.Complete && p.IsHeard && !peers.HasDivergentHistory(p))
             .Where(p => !ofLoading || !p.Ready)
             .Select(static p => (p.ReplicaId, p.Name)).Append((context.Identity.ReplicaId, context.Identity.Name))
             .Where(node => voters.Exists(v => v.ReplicaId == node.ReplicaId || (v.KeepsVote && v.Name == node.Name)))

@@ -19,10 +19,10 @@ internal sealed class TermExchange(ReplicaContext context, Peers peers, Origins 
     public void OnStatus(Peer peer, ReplicaStatus status)
     {
         if (WasApart(peer))
-            peer.AreTermsCurrent = false;
-        if (!peer.Health.IsHeard && Commits is not null)
+            peer.Terms.OnSilence();
+        if (!peer.IsHeard && Commits is not null)
             board.SendTo(peer.Replica);
-        if (!peer.Health.IsHeard || status.Registry != peers.Registry.Hash)
+        if (!peer.IsHeard || status.Registry != peers.Registry.Hash)
             Send(peer);
     }
 
@@ -39,7 +39,7 @@ internal sealed class TermExchange(ReplicaContext context, Peers peers, Origins 
         if (peers.Find(session.Donor) is not { } donor || origins.Find(CommitOrigin) is not { } commits)
             return;
         var last = session.Vector![CommitOrigin].Number;
-        foreach (var (number, clock) in donor.TermStarts.Where(s => s.Number > session.OwnCommit && s.Number <= last))
+        foreach (var (number, clock) in donor.Terms.Starts.Where(s => s.Number > session.OwnCommit && s.Number <= last))
         {
             commits.Terms.Add(number, clock);
             context.Outbox.Persist(new BeyondItem(CommitOrigin, number, number, clock));
@@ -59,7 +59,7 @@ internal sealed class TermExchange(ReplicaContext context, Peers peers, Origins 
             return false;
         if (peer?.Status is not { } status || WasApart(peer))
             return true;
-        return !peer.AreTermsCurrent
+        return !peer.Terms.AreCurrent
             && status.Complete && Capability.TermHistories.IsIn(status.Protocol.Active)
             && status.Applied[CommitOrigin] is { Number: > 0 } last
             && last != own;

@@ -34,14 +34,12 @@ internal sealed class Peers(ReplicaContext context)
     public bool IsSelfUp { get; private set; }
 
     /// <summary>Whether a live peer goes by this replica's name, or has its data, and came first.</summary>
-    public Peer? Duplicate => _peers.Values.FirstOrDefault(p => p.IsDuplicateIdentity && p.Health.IsHeard);
+    public Peer? Duplicate => _peers.Values.FirstOrDefault(p => p.Identity.IsDuplicate && p.IsHeard);
 
     public Peer? Find(IncarnationId replica) => _peers.GetValueOrDefault(replica);
 
-    public bool IsReachable(Peer peer) => _members.TryGetValue(peer.Member, out var member) && member.Reachable;
-
     /// <summary>Whether a peer is present, and serves the same database.</summary>
-    public bool IsLive(Peer? peer) => peer is { Ready: true, Health.IsPresent: true } && !HasDivergentHistory(peer);
+    public bool IsLive(Peer? peer) => peer is { Ready: true, IsPresent: true } && !HasDivergentHistory(peer);
 
     /// <summary>Whether a peer is of another generation, or has diverged in this one: no data is exchanged.</summary>
     public bool HasDivergentHistory(Peer peer) =>
@@ -52,7 +50,7 @@ internal sealed class Peers(ReplicaContext context)
 
     /// <summary>Peers that serve contents which may be compared with these.</summary>
     public IEnumerable<Peer> Serving() =>
-        _peers.Values.Where(p => p.Ready && IsReachable(p) && !HasDivergentHistory(p));
+        _peers.Values.Where(p => p.Ready && p.IsReachable && !HasDivergentHistory(p));
 
     /// <summary>For how long a registered replica has been away, in milliseconds; 0 for one that is live.</summary>
     public long AwayMs(RegisteredReplica entry)
@@ -70,7 +68,7 @@ internal sealed class Peers(ReplicaContext context)
         if (entry.Forgotten)
             return ReplicaState.Forgotten;
         var isSelf = entry.ReplicaId == context.Identity.ReplicaId && entry.Incarnation == context.Identity.Incarnation;
-        return isSelf || (Find(entry.Incarnation) is { } peer && IsReachable(peer))
+        return isSelf || (Find(entry.Incarnation) is { } peer && peer.IsReachable)
             ? ReplicaState.Live
             : ReplicaState.Away;
     }
@@ -88,7 +86,7 @@ internal sealed class Peers(ReplicaContext context)
         if (!isBack)
             return;
         foreach (var peer in _peers.Values.Where(p => p.Member == member))
-            peer.ScheduleSync(SyncSessionReason.Returned);
+            peer.Sync.Schedule(SyncSessionReason.Returned);
     }
 
     /// <summary>This process is known under another name from now on.</summary>
@@ -134,7 +132,7 @@ internal sealed class Peers(ReplicaContext context)
         if (_peers.TryGetValue(status.Replica, out var peer))
             return peer;
         replaced = RemoveThoseOf(status.Member);
-        _peers.Add(status.Replica, peer = new Peer(status.Replica, status.Member, Health));
+        _peers.Add(status.Replica, peer = new Peer(status.Replica, status.Member, this));
         return peer;
     }
 

@@ -17,40 +17,8 @@ internal sealed class WriteGuard(ReplicaContext context, Registrations registrat
     /// <summary>Refuses writes from now until the process ends.</summary>
     public void Close(string reason) => _closed = reason;
 
-    /// <summary>Compares a peer's clock and identity with this replica's.</summary>
-    public void Note(Peer peer, ReplicaStatus status)
-    {
-        peer.AheadMs = status.WallMs - context.Time.WallMs;
-        peer.StartedMs = status.StartedMs;
-        NoteDuplicateIdentity(peer, status);
-        peer.ClockMs = status.NowMs;
-    }
-
     public void Check() => Refusal =
         DisputeRefusal() ?? DuplicateRefusal() ?? RegistrationRefusal() ?? ClockRefusal() ?? LimitsRefusal();
-
-    /// <summary>
-    /// A status of a process that is gone may be late. So a duplicate is one that reports twice, an interval apart and
-    /// with its clock moving on, while its member is up; of the two the one that came later has to go.
-    /// </summary>
-    private void NoteDuplicateIdentity(Peer peer, ReplicaStatus status)
-    {
-        if (status.Name != context.Identity.Name && status.ReplicaId != context.Identity.ReplicaId)
-        {
-            (peer.DuplicateIdentitySinceMs, peer.IsDuplicateIdentity) = (0, false);
-            return;
-        }
-        if (peer.DuplicateIdentitySinceMs == 0)
-        {
-            peer.DuplicateIdentitySinceMs = Math.Max(context.ElapsedMs, 1);
-            return;
-        }
-        if (status.NowMs <= peer.ClockMs
-            || context.ElapsedMs - peer.DuplicateIdentitySinceMs < context.Settings.StatusIntervalMs / 2)
-            return;
-        var mine = (!context.Stage.IsServing, context.StartedMs, context.Identity.Incarnation);
-        peer.IsDuplicateIdentity = (!status.Ready, status.StartedMs, status.Replica).CompareTo(mine) < 0;
-    }
 
     private string? DisputeRefusal() => context.Stage.IsDisputed
         ? "This node's data has diverged from the other nodes'. Run 'kv doctor', and choose a side with 'kv keep'."
@@ -76,7 +44,7 @@ internal sealed class WriteGuard(ReplicaContext context, Registrations registrat
     private string? ClockRefusal()
     {
         var bound = context.Settings.MaxDriftMs;
-        var witnesses = peers.All.Where(p => p.ClockMs != 0 && p.Health.IsHeard).ToList();
+        var witnesses = peers.All.Where(p => p.ClockMs != 0 && p.IsHeard).ToList();
         var against = witnesses.Count(p => Math.Abs(p.AheadMs) > bound);
         return witnesses.Count >= MinWitnesses && against * 2 > witnesses.Count
             ? $"This node's clock is more than {bound} ms off from {against} of {witnesses.Count} peers. "
@@ -94,7 +62,7 @@ internal sealed class WriteGuard(ReplicaContext context, Registrations registrat
         var mine = context.Settings.Limits;
         // While a change of the cluster's settings spreads, the limits differ for a moment.
         var serving = peers.All
-            .Where(p => p.Ready && p.Health.IsHeard && p.DefinitionsHash == context.DefinitionsHash).ToList();
+            .Where(p => p.Ready && p.IsHeard && p.DefinitionsHash == context.DefinitionsHash).ToList();
         if (serving.TrueForAll(p => p.Limits.Compared == mine.Compared))
             return null;
         var prevailing = serving

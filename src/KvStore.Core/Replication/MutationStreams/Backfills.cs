@@ -84,7 +84,7 @@ internal sealed class Backfills(ReplicaContext context, Registrations registrati
     public void NoteHolder(IncarnationId holder, VersionVector position)
     {
         if (peers.Find(holder) is { } peer && !peers.HasDivergentHistory(peer))
-            peer.Position = position;
+            peer.Progress.OnPosition(position);
     }
 
     public void Clear() => _underWay.Clear();
@@ -153,7 +153,8 @@ internal sealed class Backfills(ReplicaContext context, Registrations registrati
         context.Stage.IsServing && peers.Members.TryGetValue(peer.Member, out var member)
         && context.ElapsedMs - member.SinceMs < context.Times.SettleMs;
 
-    private bool IsWaiting(Peer peer, IncarnationId origin) => peer.Position[origin].Number > origins.AppliedOf(origin);
+    private bool IsWaiting(Peer peer, IncarnationId origin) =>
+        peer.Progress.Position[origin].Number > origins.AppliedOf(origin);
 
     private void Send(IncarnationId to, IncarnationId origin, OriginProgress progress)
     {
@@ -175,7 +176,7 @@ internal sealed class Backfills(ReplicaContext context, Registrations registrati
     {
         // The failure detector is seconds late, but it also knows of a peer that does not hear this replica.
         var best = Holders(origin, progress)
-            .GroupBy(peer => (Promptness: Promptness(peer, origin), IsReachable: peers.IsReachable(peer)))
+            .GroupBy(peer => (Promptness: Promptness(peer, origin), IsReachable: peer.IsReachable))
             .Where(static rank => rank.Key.Promptness > 0 || rank.Key.IsReachable)
             .MaxBy(static rank => rank.Key);
         return best?.ElementAt(attempts % best.Count()).Replica ?? IncarnationId.None;
@@ -186,7 +187,7 @@ internal sealed class Backfills(ReplicaContext context, Registrations registrati
     {
         var source = SourceOf(origin);
         var others = peers.All.Where(peer => peer != source && peer.Ready
-            && Math.Max(peer.Vector[origin].Number, peer.Position[origin].Number) > progress.Applied);
+            && Math.Max(peer.Vector[origin].Number, peer.Progress.Position[origin].Number) > progress.Applied);
         return source is null ? others : others.Prepend(source);
     }
 

@@ -228,7 +228,7 @@ public sealed class CopyWait
         _context.Times.TimeoutMs + (_peers.All.Any(IsWitness) ? _peers.Health.PatienceMs : 0);
 
     private bool HasAnotherPeer(Peer origin, long number) => _peers.All.Any(peer => peer != origin && peer.Ready
-        && Math.Max(peer.Vector[origin.Replica].Number, peer.Position[origin.Replica].Number) >= number);
+        && Math.Max(peer.Vector[origin.Replica].Number, peer.Progress.Position[origin.Replica].Number) >= number);
 
     private bool IsWitness(Peer peer) => _peers.IsLive(peer) && _peers.Registry.IsCurrent(peer.Replica);
 

@@ -226,14 +226,14 @@ internal sealed partial class MutationStream(
         if (message.Origin == context.Identity.Incarnation)
             NoteAcknowledged(peer, message.Applied);
         else
-            peer.LastReport = (message.Origin, message.Applied);
+            peer.Progress.OnReport(message.Origin, message.Applied);
         Window.Advance();
     }
 
     /// <summary>A peer holds this replica's mutations up to a number.</summary>
     public void NoteAcknowledged(Peer peer, long applied)
     {
-        peer.Acknowledged = Math.Max(peer.Acknowledged, Math.Min(applied, Origins.Pending.Last));
+        peer.Progress.OnAcknowledged(Math.Min(applied, Origins.Pending.Last));
         Window.Advance();
     }
 

@@ -132,7 +132,7 @@ public sealed class WriteWindow
 
     // One that is behind may need minutes of anti-entropy, so it need not apply. But if it did not even have to
     // receive, new mutations would crowd out those that it misses.
-    private bool IsReceiving(Peer peer, Mark mark) => _context.Markers.WaitedMs(peer.Marker) is { } waitedMs
+    private bool IsReceiving(Peer peer, Mark mark) => _context.Markers.WaitedMs(peer.Progress.Marker) is { } waitedMs
         && waitedMs >= NowMs - mark.SentMs && !peer.Health.HasSymptom
         && waitedMs < (peer.Health.Lags ? _context.Times.GraceMs : _context.Times.PatienceMs);
 
@@ -142,15 +142,15 @@ public sealed class WriteWindow
         {
             // The first call ends an answered wait, and the second begins the next.
             if (!HasReached(peer, lacked) && !peer.Health.HasSymptom
-                && _context.Markers.MayRepeat(peer.Replica, ref peer.Marker))
-                _context.Markers.MayRepeat(peer.Replica, ref peer.Marker);
+                && _context.Markers.MayRepeat(peer.Replica, ref peer.Progress.Marker))
+                _context.Markers.MayRepeat(peer.Replica, ref peer.Progress.Marker);
         }
     }
 
     private bool HasReached(Peer peer, Mark mark) => mark.Origin == _context.Identity.Incarnation
-        ? peer.Acknowledged >= mark.Number
+        ? peer.Progress.Acknowledged >= mark.Number
         : peer.Vector[mark.Origin].Number >= mark.Number
-            || (peer.LastReport.Origin == mark.Origin && peer.LastReport.Applied >= mark.Number);
+            || (peer.Progress.LastReport.Origin == mark.Origin && peer.Progress.LastReport.Applied >= mark.Number);
 
     /// <summary>A place in the stream of mutations.</summary>
     /// <param name="Origin">The origin of the last mutation before it.</param>

@@ -67,8 +67,8 @@ internal sealed class ReplicaDirectory(
             peer.Member,
             peer.Name,
             peer.Ready,
-            peers.IsReachable(peer),
-            peer.Acknowledged,
+            peer.IsReachable,
+            peer.Progress.Acknowledged,
             Math.Min(peer.Health.StatusAgeMs, context.ElapsedMs),
             peer.Gateway)
         {

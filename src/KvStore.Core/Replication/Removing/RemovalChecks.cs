@@ -16,7 +16,7 @@ internal sealed class RemovalChecks(
     {
         if (!context.Stage.IsServing)
             return $"{context.Identity.Name} is loading; try again when it serves";
-        if (context.Stage.IsDisputed || peers.All.Any(peer => peer.Health.IsHeard && peers.HasDivergentHistory(peer)))
+        if (context.Stage.IsDisputed || peers.All.Any(peer => peer.IsHeard && peers.HasDivergentHistory(peer)))
             return "the nodes have different histories; 'kv doctor' says how to choose one";
         var all = Registry.Current.Concat(Registry.ReservedVotes).ToList();
         if (all.Find(e => e.Name == name) is not { } entry)
@@ -88,7 +88,7 @@ internal sealed class RemovalChecks(
         !entry.Forgotten && (entry.Incarnation == Self || peers.IsLive(peers.Find(entry.Incarnation)));
 
     private string DescribeMissing(RegisteredReplica missing, string name) =>
-        peers.Find(missing.Incarnation) is { Ready: false, Health.IsHeard: true }
+        peers.Find(missing.Incarnation) is { Ready: false, IsHeard: true }
             ? $"{missing.Name} is loading; try again when it serves"
         : missing.Name == name
             ? $"{name} is absent, and may have writes that no other node has; start it and try again, "

@@ -109,7 +109,7 @@ public sealed class Removals
         }
         if (_context.Stage.IsServing && IsForgotten(name))
         {
-            return _peers.All.Any(peer => peer.Name == name && _peers.IsReachable(peer))
+            return _peers.All.Any(peer => peer.Name == name && peer.IsReachable)
                 ? new(RemovalStep.Leaving, "waiting for it to leave the cluster")
                 : new(RemovalStep.Removed);
         }

@@ -42,7 +42,7 @@ internal sealed class MergeFloor(ReplicaContext context, Peers peers, Origins or
             return false;
         return peers.Registry.Current
             .Where(entry => entry.Complete && entry.ReplicaId != context.Identity.ReplicaId)
-            .All(entry => peers.Find(entry.Incarnation) is { Health.IsHeard: true });
+            .All(entry => peers.Find(entry.Incarnation) is { IsHeard: true });
     }
 
     // It hears none of those that have this registry, so it is as far from agreeing as a silent peer.
@@ -57,7 +57,7 @@ internal sealed class MergeFloor(ReplicaContext context, Peers peers, Origins or
     // Replicas that return together merge in the order in which they have loaded.
     private bool MayMergeFirst(Peer peer)
     {
-        if (!peer.Health.IsHeard || !peers.Serving().Any())
+        if (!peer.IsHeard || !peers.Serving().Any())
             return false;
         if (peers.Registry.FindCurrent(peer.Replica) is not { } entry)
             return false;

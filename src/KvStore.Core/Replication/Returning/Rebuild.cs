@@ -51,7 +51,7 @@ internal sealed class Rebuild(
     public void Begin(bool isRestOnPeers)
     {
         context.Counters.Rebuilds++;
-        var replicated = peers.All.Select(static p => p.Acknowledged).DefaultIfEmpty().Max();
+        var replicated = peers.All.Select(static p => p.Progress.Acknowledged).DefaultIfEmpty().Max();
         context.Counters.Lost += Math.Max(0, stream.Origins.Pending.Last - replicated);
         // Half a transfer counts too, since its donor may be gone. Any other contents were dealt with before.
         var isRestored = context.Stage.LastCopy == LastCopy.Restored;
@@ -106,7 +106,7 @@ internal sealed class Rebuild(
         stream.CopyWait.Update();
         peers.Registrations.HasRegistered = false;
         foreach (var peer in peers.All)
-            peer.Acknowledged = 0;
+            peer.Progress.OnNewIncarnation();
     }
 
     /// <summary>The second step: a keyspace begins to come, and what is here goes.</summary>
@@ -138,7 +138,7 @@ internal sealed class Rebuild(
         context.Durability.Forget();
         peers.Registrations.Vote = default;
         foreach (var peer in peers.All)
-            peer.GatheredBeyond = VersionVector.Empty;
+            peer.Sync.ForgetGathered();
     }
 
     public void Clear()

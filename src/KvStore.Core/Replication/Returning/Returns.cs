@@ -88,7 +88,7 @@ public sealed class Returns
     internal bool AwaitsMajority =>
         _context.Stage.HasUnmergedWrites
         && Majority(_peers.Registry) is { Count: > 0 } majority
-        && !_peers.All.Any(peer => peer.Health.IsHeard && _peers.IsReachable(peer)
+        && !_peers.All.Any(peer => peer.IsHeard && peer.IsReachable
             && majority.Exists(entry => entry.Name == peer.Name));
 
     private LoadLimit Memory => _contents.LoadLimit;
@@ -127,7 +127,7 @@ public sealed class Returns
             return true;
         // A silent peer may have been on this replica's side, and may never return.
         var holders = _peers.All
-            .Where(peer => peer.Complete && peer.Health.IsHeard && registry.IsCurrent(peer.Replica)).ToList();
+            .Where(peer => peer.Complete && peer.IsHeard && registry.IsCurrent(peer.Replica)).ToList();
         if (holders.Count == 0)
             return Majority(registry).TrueForAll(HasLostData);
         var verdict = Uncopied.Judge();
@@ -377,5 +377,5 @@ public sealed class Returns
 
     // Its node is back as another replica, which may be waiting for this one to stop serving.
     private bool HasLostData(RegisteredReplica entry) =>
-        _peers.All.Any(other => other.Name == entry.Name && !other.Complete && other.Health.IsHeard);
+        _peers.All.Any(other => other.Name == entry.Name && !other.Complete && other.IsHeard);
 }

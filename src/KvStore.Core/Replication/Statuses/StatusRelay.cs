@@ -9,7 +9,7 @@ internal sealed class StatusRelay(ReplicaContext context, Registrations registra
     /// <summary>Sends each peer with tombstones the statuses that it misses; false if there are none.</summary>
     public bool Send()
     {
-        var heard = peers.All.Where(peer => peer.Ready && peer.Health.IsHeard && registrations.IsAgreed(peer.Replica))
+        var heard = peers.All.Where(peer => peer.Ready && peer.IsHeard && registrations.IsAgreed(peer.Replica))
             .Select(peer => registrations.ReportOf(peer.ReplicaId)?.Status).OfType<ReplicaStatus>().ToList();
         var hasSent = false;
         foreach (var to in heard.Where(static status => status.HasTombstones).Select(static status => status.Replica))

@@ -85,7 +85,7 @@ internal sealed class OriginCloser(ReplicaContext context, Registrations registr
     public void ScheduleSyncBeyondGaps(Peer peer, ReplicaStatus status, ReplicaStatus? before)
     {
         if (status.Open.Any(o => before?.Open.Contains(o) != true && origins.Find(o)?.IsClosed != true))
-            peer.ScheduleSync(SyncSessionReason.Returned);
+            peer.Sync.Schedule(SyncSessionReason.Returned);
     }
 
     public HashSet<IncarnationId> KnownOrigins(List<ReplicaReport> reports)
@@ -132,12 +132,12 @@ internal sealed class OriginCloser(ReplicaContext context, Registrations registr
             if (status.Applied[origin].Number <= origins.AppliedOf(origin) && !status.Open.Contains(origin))
                 continue;
             var peer = peers.Find(status.Replica);
-            if (peer?.GatheredUnder == registrations.Registry.Hash)
+            if (peer?.Sync.GatheredUnder == registrations.Registry.Hash)
                 continue;
             holdsAll = false;
             // What has numbers is asked for by number.
             if (peer is not null && status.Open.Contains(origin) && donor != status.Replica)
-                peer.ScheduleSync(SyncSessionReason.Returned);
+                peer.Sync.Schedule(SyncSessionReason.Returned);
         }
         return holdsAll;
     }
@@ -146,5 +146,5 @@ internal sealed class OriginCloser(ReplicaContext context, Registrations registr
     private bool MayBeOpen(IncarnationId origin) =>
         registrations.IsGone(origin)
         || (origin != context.Identity.Incarnation && origin != registrations.CommitOrigin
-            && !(peers.Find(origin) is { } peer && peers.IsReachable(peer)));
+            && !(peers.Find(origin) is { } peer && peer.IsReachable));
 }

@@ -156,7 +156,7 @@ public sealed class Upgrades
     private bool HearsAllNodes() =>
         _peers.Registrations.IsRegistered
         && _peers.Registry.Current.All(entry => _peers.StateOf(entry) == ReplicaState.Live)
-        && _peers.All.Count(static peer => peer.Health.IsHeard) == _peers.Members.Count
+        && _peers.All.Count(static peer => peer.IsHeard) == _peers.Members.Count
         && HearsOtherGroups();
 
     private bool HearsOtherGroups()

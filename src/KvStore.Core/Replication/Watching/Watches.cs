@@ -73,7 +73,7 @@ public sealed class Watches
         for (var i = 0; i < voters.Count; i++)
         {
             var voter = voters[i].Incarnation;
-            if (voter == _context.Identity.Incarnation || _peers.Find(voter) is { Health.IsPresent: true })
+            if (voter == _context.Identity.Incarnation || _peers.Find(voter) is { IsPresent: true })
                 present++;
         }
         return level > ConsistencyLevel.Leader
