@@ -94,7 +94,7 @@ internal static class StatusFormats
         Write(to, status.Limits);
         to.Int64(status.Leader.Sequence);
         to.Incarnation(status.Leader.Leader);
-        to.Int64(status.Leader.Term);
+        to.Int64(status.Leader.Claim);
         to.Flag(status.Leader.IsActive);
         to.Flag(status.Leader.IsEligible);
         to.Incarnations(status.Unheard);

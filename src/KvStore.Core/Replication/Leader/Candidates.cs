@@ -127,7 +127,7 @@ internal sealed class Candidates(ReplicaContext context, Peers peers, Connectivi
 
     private bool ReportsMajority(Peer peer)
     {
-        if (peer.Leader.Term == 0 || LooksToSelf(peer))
+        if (peer.Leader.Claim == 0 || LooksToSelf(peer))
             return false;
         return links.Of(peer.Replica)?.MajorityLeader == peer.Leader.Leader;
     }

@@ -12,7 +12,7 @@ internal sealed class Connectivity(ReplicaContext context, Peers peers)
     public Reach Own { get; private set; }
 
     /// <summary>The leader that this replica follows, or is, if a majority follows it; otherwise none.</summary>
-    public IncarnationId MajorityLeader => context.Leader is { Term: > 0, Leader: var leader } && HasMajority(leader)
+    public IncarnationId MajorityLeader => context.Leader is { Claim: > 0, Leader: var leader } && HasMajority(leader)
         ? leader
         : IncarnationId.None;
 
@@ -57,6 +57,6 @@ internal sealed class Connectivity(ReplicaContext context, Peers peers)
         && (leader == Self || leader == node.Node || node.IsSteady);
 
     private bool Follows(Peer peer) =>
-        context.Leader is { Term: > 0 } own && own.Leader == Self
-        && (peer.Leader.Leader, peer.Leader.Term) == (Self, own.Term) && peer.Health.Report is not null;
+        context.Leader is { Claim: > 0 } own && own.Leader == Self
+        && (peer.Leader.Leader, peer.Leader.Claim) == (Self, own.Claim) && peer.Health.Report is not null;
 }

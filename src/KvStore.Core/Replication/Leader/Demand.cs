@@ -71,7 +71,7 @@ internal sealed class Demand(ReplicaContext context)
     {
         (_ownRate, Batches, _measuredAtMs) = (1_000 * Batches / passedMs, 0, context.RunningMs);
         var (self, leader) = (context.Identity.Incarnation, context.Leader);
-        if (_ownRate > 0 && leader.Term > 0 && leader.Leader != self
+        if (_ownRate > 0 && leader.Claim > 0 && leader.Leader != self
             && context.Has(Capability.ClientLoads))
             context.Outbox.SendWithoutData(leader.Leader, new ClientLoad(self, _ownRate));
     }

@@ -83,7 +83,7 @@ internal sealed class Elector
 
     public Role Role => View switch
     {
-        { Term: 0 } => Role.Waiting,
+        { Claim: 0 } => Role.Waiting,
         { IsActive: true } => Role.Leading,
         _ when View.Leader == Self => Role.TakingOver,
         _ => Role.Following,
@@ -147,7 +147,7 @@ internal sealed class Elector
         _median.Hear(peer, RunningMs);
         if (status.Leader.Sequence >= peer.Leader.Sequence)
             peer.Leader = status.Leader;
-        var followsThisClaim = (status.Leader.Leader, status.Leader.Term) == (Self, View.Term);
+        var followsThisClaim = (status.Leader.Leader, status.Leader.Claim) == (Self, View.Claim);
         if (Role == Role.TakingOver && followsThisClaim)
             _takeover.OnFollowed(status);
         Update();
@@ -230,12 +230,12 @@ internal sealed class Elector
         var hasSteppedDown = Role == Role.Following && _candidates.IsReached(formerLeader);
         var named = hasSteppedDown ? formerLeader!.Leader : View;
         if (named.Leader == Self)
-            return named.Term == 0 ? Self : null;
+            return named.Claim == 0 ? Self : null;
         var peer = _peers.Find(named.Leader);
         if (!_candidates.MayLead(peer))
             return null;
         // Two claimants may each step down for the other. Neither is then the other's successor.
-        var awaitsSelf = peer.Leader.Term == 0 && _candidates.LooksToSelf(peer);
+        var awaitsSelf = peer.Leader.Claim == 0 && _candidates.LooksToSelf(peer);
         return awaitsSelf ? null : named.Leader;
     }
 
@@ -324,25 +324,25 @@ internal sealed class Elector
     private bool MaySucceed(Peer peer) =>
         _candidates.LooksToSelf(peer) && _candidates.MayLead(peer) && !_peers.IsForgotten(peer);
 
-    private void Follow(Peer claimant) => LookTo(claimant.Replica, claimant.Leader.Term);
+    private void Follow(Peer claimant) => LookTo(claimant.Replica, claimant.Leader.Claim);
 
-    private void Await(IncarnationId candidate) => LookTo(candidate, term: 0);
+    private void Await(IncarnationId candidate) => LookTo(candidate, claim: 0);
 
     private void Claim()
     {
         _takeover.Begin();
         _sinceMs = _claimedAtMs = RunningMs;
-        Report(View with { Leader = Self, Term = ++_claims, IsActive = false });
+        Report(View with { Leader = Self, Claim = ++_claims, IsActive = false });
     }
 
     private void Activate() => Report(View with { IsActive = true });
 
-    private void LookTo(IncarnationId leader, long term)
+    private void LookTo(IncarnationId leader, long claim)
     {
         // One wait lasts through a change of the candidate.
         if (Role != Role.Waiting || View.Leader == IncarnationId.None)
             _sinceMs = RunningMs;
-        Report(View with { Leader = leader, Term = term, IsActive = false });
+        Report(View with { Leader = leader, Claim = claim, IsActive = false });
     }
 
     private void Report(LeaderView view)

@@ -58,7 +58,7 @@ public sealed class PartialPartitionTests
         var claimants = new HashSet<IncarnationId>();
         net.Links(5, [2, 3, 4], message =>
         {
-            if (message is ReplicaStatus { Leader.Term: > 0 } status && status.Leader.Leader == status.Replica)
+            if (message is ReplicaStatus { Leader.Claim: > 0 } status && status.Leader.Leader == status.Replica)
                 claimants.Add(status.Replica);
             return 0;
         });
@@ -260,7 +260,7 @@ public sealed class PartialPartitionTests
     {
         using var net = new FaultyNetwork(3);
         net.Cut(1, 3);
-        net.OneWay(1, 2, static message => message is ReplicaStatus { Leader.Term: 0 } ? Lost : 0);
+        net.OneWay(1, 2, static message => message is ReplicaStatus { Leader.Claim: 0 } ? Lost : 0);
         RunUntilClaiming(isClaiming: false);
         net.Run(100);
         net[2].Leadership.Declines = true;

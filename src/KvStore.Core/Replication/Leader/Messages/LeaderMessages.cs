@@ -3,14 +3,14 @@ namespace KvStore.Core.Replication.Messages;
 /// <summary>A replica's view of the leadership, which it reports in its status.</summary>
 /// <param name="Sequence">Grows with each change, so that a late status does not undo a newer one.</param>
 /// <param name="Leader">The leader that it follows or awaits; its own id if it claims the role.</param>
-/// <param name="Term">The number of that leader's claim; 0 for a leader that has not claimed the role yet.</param>
+/// <param name="Claim">The number of that leader's claim; 0 for a leader that has not claimed the role yet.</param>
 /// <param name="IsActive">True if it is the leader and has caught up.</param>
 /// <param name="IsEligible">True if it serves, accepts writes and is not stopping.</param>
 public readonly record struct LeaderView(
-    long Sequence, IncarnationId Leader, long Term, bool IsActive, bool IsEligible)
+    long Sequence, IncarnationId Leader, long Claim, bool IsActive, bool IsEligible)
 {
     /// <summary>Whether it shows a claim of that replica: the replica's own, or one that it follows.</summary>
-    public bool IsClaimOf(IncarnationId replica) => Leader == replica && Term > 0;
+    public bool IsClaimOf(IncarnationId replica) => Leader == replica && Claim > 0;
 }
 
 /// <summary>
