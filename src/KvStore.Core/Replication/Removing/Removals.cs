@@ -25,15 +25,6 @@ namespace KvStore.Core.Replication.Removing;
 // again. The folder is marked before the replica is forgotten for the same reason. A crash between the two leaves an
 // absent replica with no vote and no writes of its own, which `kv forget` removes.
 
-/// <summary>How far the removal of a node is.</summary>
-/// <param name="Step">Its step.</param>
-/// <param name="Detail">What the step waits for; without a step, why the node must not be removed, or empty.</param>
-public readonly record struct RemovalProgress(RemovalStep Step, string Detail = "")
-{
-    /// <summary>Why the node is not being removed; null if it is, or may be.</summary>
-    public string? Refusal => Step == RemovalStep.None && Detail.Length > 0 ? Detail : null;
-}
-
 /// <summary>
 /// Retires a running node. That node goes through each <see cref="RemovalStep"/>, and its peers act on its reports.
 /// No step is stored: each waits for a fact, so a repeated removal passes those that are done.
@@ -49,24 +40,20 @@ public sealed class Removals
     private readonly Peers _peers;
     private readonly Leadership _leadership;
     private readonly Electorate _electorate;
-    private readonly Registrar _registrar;
     private readonly RemovalChecks _checks;
-
-    // The peers' recent reports, and this replica's recent refusal, by name. Bounded by the registry.
-    private readonly Dictionary<string, (RemovalProgress Progress, long UntilMs)> _heard = new(StringComparer.Ordinal);
+    private readonly RetiringVote _vote;
+    private readonly PeerRemovals _others;
     private long _reportAtMs;
     private long _watchedUntilMs;
-
-    // The incarnation whose vote a removal may take. After a refusal, the news that it has may still be in flight.
-    private IncarnationId _voter;
-    private long _mayLoseVoteUntilMs;
 
     internal Removals(
         ReplicaContext context, Peers peers, Leadership leadership, Electorate electorate, Registrar registrar,
         RemovalChecks checks)
     {
         (_context, _peers, _leadership) = (context, peers, leadership);
-        (_electorate, _registrar, _checks) = (electorate, registrar, checks);
+        (_electorate, _checks) = (electorate, checks);
+        _vote = new(context, peers, registrar, checks);
+        _others = new(context, peers, leadership, electorate, registrar);
     }
 
     /// <summary>The removal of this node.</summary>
@@ -83,7 +70,9 @@ public sealed class Removals
 
     private string Name => _context.Identity.Name;
 
-    private bool HasGivenVote => _peers.Registry.FindCurrent(_voter) is { Votes: false } && _context.Stage.IsServing;
+    private IncarnationId Self => _context.Identity.Incarnation;
+
+    private bool HasBegun => Own.Step != RemovalStep.None;
 
     /// <summary>Starts to remove a node of this group, unless that is refused, running or done.</summary>
     public RemovalProgress Start(string name)
@@ -92,7 +81,7 @@ public sealed class Removals
         if (progress is not { Step: RemovalStep.None, Refusal: null })
             return progress;
         var target = _peers.Registry.Current.First(e => e.Name == name).Incarnation;
-        if (target == _context.Identity.Incarnation)
+        if (target == Self)
             Begin();
         else
             _context.Outbox.SendAtOnce(target, new RemovalRequest(target));
@@ -102,18 +91,16 @@ public sealed class Removals
     /// <summary>How far a node's removal is, or else whether it would be refused.</summary>
     public RemovalProgress ProgressOf(string name)
     {
-        if (name == Name && Own.Step != RemovalStep.None)
+        if (name == Name && HasBegun)
         {
             _watchedUntilMs = Own.Step == RemovalStep.Removed ? 0 : _context.ElapsedMs + _context.Times.TimeoutMs;
             return Own;
         }
-        if (_context.Stage.IsServing && IsForgotten(name))
-        {
-            return _peers.All.Any(peer => peer.Name == name && peer.IsReachable)
-                ? new(RemovalStep.Leaving, "waiting for it to leave the cluster")
-                : new(RemovalStep.Removed);
-        }
-        return _heard.TryGetValue(name, out var heard) ? heard.Progress : new(RemovalStep.None, Refusal(name) ?? "");
+        if (_context.Stage.IsServing && _others.IsForgotten(name))
+            return ProgressOfForgotten(name);
+        if (_others.Find(name) is { } progress)
+            return progress;
+        return new(RemovalStep.None, Refusal(name) ?? "");
     }
 
     /// <summary>Reports that the owner has done <see cref="RemovalStep.Clients"/>.</summary>
@@ -134,15 +121,14 @@ public sealed class Removals
 
     internal void Tick()
     {
-        if (Own.Step == RemovalStep.None && _voter != IncarnationId.None)
-            KeepVote();
-        if (_heard.Count == 0 && Own.Step is RemovalStep.None or RemovalStep.Removed)
+        if (!HasBegun)
+            _vote.Keep();
+        if (_others.IsEmpty && Own.Step is RemovalStep.None or RemovalStep.Removed)
             return;
-        foreach (var name in _heard.Keys.Where(n => _heard[n].UntilMs < _context.ElapsedMs || IsForgotten(n)))
-            _heard.Remove(name);
-        AwaitsSync = _heard.Values.Any(static heard => heard.Progress.Step >= RemovalStep.Writes);
+        _others.RemoveOldReports();
+        AwaitsSync = _others.AwaitSync;
         Advance();
-        if (Own.Step != RemovalStep.None && _context.ElapsedMs >= _reportAtMs)
+        if (HasBegun && _context.ElapsedMs >= _reportAtMs)
             Report();
     }
 
@@ -150,14 +136,14 @@ public sealed class Removals
     {
         switch (message)
         {
-            case RemovalRequest request when request.Target == _context.Identity.Incarnation:
+            case RemovalRequest request when request.Target == Self:
                 Begin();
                 break;
             case RemovalReport report when !IsRetired && _context.Stage.IsServing:
-                OnReport(report);
+                _others.OnReport(report, isRetiring: HasBegun);
                 break;
             case RemovalReport { Step: RemovalStep.Removed } answer
-                when answer.Replica == _context.Identity.Incarnation && Own.Step == RemovalStep.Leaving:
+                when answer.Replica == Self && Own.Step == RemovalStep.Leaving:
                 Own = new(RemovalStep.Removed);
                 break;
             default:
@@ -165,12 +151,18 @@ public sealed class Removals
         }
     }
 
+    private RemovalProgress ProgressOfForgotten(string name)
+    {
+        if (_peers.All.Any(peer => peer.Name == name && peer.IsReachable))
+            return new(RemovalStep.Leaving, "waiting for it to leave the cluster");
+        return new(RemovalStep.Removed);
+    }
+
     private void Begin()
     {
-        if (Own.Step != RemovalStep.None)
+        if (HasBegun)
             return;
-        if (_peers.Registry.FindCurrent(_context.Identity.Incarnation) is { Votes: true } self)
-            _voter = self.Incarnation;
+        _vote.Offer();
         Enter(RemovalStep.Leader, "waiting for another node to lead");
     }
 
@@ -178,105 +170,68 @@ public sealed class Removals
     {
         switch (Own.Step)
         {
-            case RemovalStep.Vote when HasGivenVote && _checks.Refusal(Name) is { } cause:
-                if (_checks.IsVoteNeeded())
-                    Refuse($"{cause}. {Name} has its vote back, and is not being removed");
-                else
-                    Own = Own with { Detail = Waiting(cause) };
-                break;
-            case RemovalStep.Leader or RemovalStep.Vote when !HasGivenVote && Refusal(Name) is { } refusal:
+            case RemovalStep.Leader or RemovalStep.Vote when !_vote.IsGiven && Refusal(Name) is { } refusal:
                 Refuse(refusal);
-                break;
-            // Its clients are gone, so it goes on. The leader takes the vote again once all voters are back.
-            case RemovalStep.Clients or RemovalStep.Writes when HasGivenVote && _checks.IsVoteNeeded():
-                TakeVoteBack();
                 break;
             case RemovalStep.Leader when _leadership is { Followed: not null, HasHandedOver: true }:
                 Enter(RemovalStep.Vote, "waiting for the leader to take its vote");
                 break;
+            case RemovalStep.Vote when _vote.IsGiven && _checks.Refusal(Name) is { } cause:
+                RefuseOrWait(cause);
+                break;
             case RemovalStep.Vote:
                 Await(_checks.VoteObstacle(), RemovalStep.Clients, "sending its clients to other nodes");
                 break;
+            // Its clients are gone, so it goes on. The leader takes the vote again once all voters are back.
+            case RemovalStep.Clients or RemovalStep.Writes when _vote.IsNeededBack:
+                _vote.TakeBack();
+                break;
             case RemovalStep.Writes:
-                var obstacle = _checks.VoteObstacle() ?? _checks.WritesObstacle();
-                if (obstacle is not null && _checks.Refusal(Name) is { } reason)
-                    obstacle = Waiting(reason);
-                Await(obstacle, RemovalStep.Folder, "marking its folder");
+                Await(LastObstacle(), RemovalStep.Folder, "marking its folder");
                 break;
             default:
                 break;
         }
     }
 
+    // A check has failed after the leader took the vote.
+    private void RefuseOrWait(string cause)
+    {
+        if (_vote.IsNeededBack)
+            Refuse($"{cause}. {Name} has its vote back, and is not being removed");
+        else
+            Own = Own with { Detail = Waiting(cause) };
+    }
+
+    // Why the folder must not be marked yet; null if it may be.
+    private string? LastObstacle()
+    {
+        var obstacle = _checks.VoteObstacle() ?? _checks.WritesObstacle();
+        if (obstacle is null)
+            return null;
+        // A failed check tells the operator more, because it says what to do.
+        return _checks.Refusal(Name) is { } cause ? Waiting(cause) : obstacle;
+    }
+
     private string Waiting(string cause) =>
-        $"waiting {(_electorate.Find(_context.Identity.Incarnation) is null ? "without" : "with")} its vote: {cause}";
+        $"waiting {(_electorate.Find(Self) is null ? "without" : "with")} its vote: {cause}";
 
     private void Refuse(string refusal)
     {
         Enter(RemovalStep.None, refusal);
-        _heard[Name] = (Own, _context.ElapsedMs + _context.Times.TimeoutMs);
-        _mayLoseVoteUntilMs = _context.ElapsedMs + _context.Times.SettleMs;
-        KeepVote();
-    }
-
-    private void KeepVote()
-    {
-        if (HasGivenVote)
-            TakeVoteBack();
-        if (!_checks.AllAgree())
-            _mayLoseVoteUntilMs = _context.ElapsedMs + _context.Times.SettleMs;
-        else if (_context.ElapsedMs > _mayLoseVoteUntilMs)
-            _voter = IncarnationId.None;
-    }
-
-    // Unlike a new voter, it need not wait for absent ones: it can install the change from the voters that it had.
-    private void TakeVoteBack()
-    {
-        var self = _peers.Registry.FindCurrent(_voter)!;
-        _registrar.Announce(_peers.Registry.With(self with { VoteChanges = self.VoteChanges + 1 }));
-    }
-
-    private void OnReport(RemovalReport report)
-    {
-        var entry = _peers.Registry.Entries.FirstOrDefault(e => e.Incarnation == report.Replica && e.Name != "");
-        if (entry is null || entry.Name == Name || report.Step == RemovalStep.Removed)
-            return;
-        if (!entry.Forgotten)
-            _heard[entry.Name] = (new(report.Step, report.Detail), _context.ElapsedMs + _context.Times.TimeoutMs);
-        if (report.Step == RemovalStep.Leaving)
-            Forget(entry);
-        // Changes of the voters merge, so two nodes that each dropped their own vote could leave none.
-        else if (report.Step >= RemovalStep.Vote && entry is { Votes: true, Forgotten: false } && MayTakeVotes())
-            _registrar.ChangeVoters(added: null, entry.Name);
-    }
-
-    // A change would also drop the reserved vote of a forgotten replica, for which the removal must wait.
-    private bool MayTakeVotes() =>
-        _leadership.IsLeading && Own.Step == RemovalStep.None && _electorate.Voters.All(_electorate.HasInstalled)
-        && !_peers.Registry.ReservedVotes.Any();
-
-    private void Forget(RegisteredReplica entry)
-    {
-        // It answers no more, so neither writers nor an election should wait to find that out.
-        if (_peers.Find(entry.Incarnation) is { } peer)
-            _peers.Health.OnStopped(peer.Member, isRemoved: false);
-        if (!entry.Forgotten)
-            _registrar.Announce(_peers.Registry.Forget(entry.ReplicaId));
-        if (_peers.Registrations.Synced.Find(entry.ReplicaId) is { Forgotten: true })
-            _context.Outbox.SendAtOnce(
-                entry.Incarnation, new RemovalReport(entry.Incarnation, RemovalStep.Removed, ""));
+        _others.Note(Name, Own);
+        _vote.OnRefused();
     }
 
     private string? Refusal(string name)
     {
-        var other = Own.Step != RemovalStep.None && name != Name
-            ? Name
-            : _heard.Keys.FirstOrDefault(n => _heard[n].Progress.Step != RemovalStep.None && !IsForgotten(n));
-        return other is null ? _checks.Refusal(name) : $"{other} is being removed; remove one node at a time";
+        if (RunningRemoval(name) is { } other)
+            return $"{other} is being removed; remove one node at a time";
+        return _checks.Refusal(name);
     }
 
-    private bool IsForgotten(string name) => name.Length > 0 && _peers.Registry.Entries.Any(e => e.Name == name)
-        && !_peers.Registry.Current.Concat(_peers.Registry.ReservedVotes).Any(e => e.Name == name);
+    // The node whose removal prevents that of the named one; null if there is none.
+    private string? RunningRemoval(string name) => HasBegun && name != Name ? Name : _others.FindRunning();
 
     private void Await(string? obstacle, RemovalStep next, string detail)
     {
@@ -296,6 +251,6 @@ public sealed class Removals
     private void Report()
     {
         _reportAtMs = _context.ElapsedMs + _context.Settings.StatusIntervalMs;
-        _context.Outbox.BroadcastAtOnce(new RemovalReport(_context.Identity.Incarnation, Own.Step, Own.Detail));
+        _context.Outbox.BroadcastAtOnce(new RemovalReport(Self, Own.Step, Own.Detail));
     }
 }
