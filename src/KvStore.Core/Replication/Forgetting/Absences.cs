@@ -9,23 +9,26 @@ internal sealed class Absences(
 {
     // Bounded by the registry.
     private readonly Dictionary<ReplicaId, Absence> _all = [];
+
+    // It stands for a replica that is not measured, and stays at zero.
+    private readonly Absence _none = new();
     private long _agreedMs;
 
     /// <summary>Whether a replica is further behind than a sync every second and its next status explain.</summary>
     public bool IsAnyBehind =>
         _all.Values.Any(a => context.ElapsedMs - Math.Min(a.TargetMs, _agreedMs) > context.Times.PatienceMs);
 
-    /// <summary>By its data, so a restarted node counts while it still reads its log.</summary>
+    /// <summary>Whether any process with a replica's data is heard, even one that still reads its log.</summary>
     public bool IsHeard(ReplicaId replica) => replica == context.Identity.ReplicaId
-        || peers.All.Any(p => p.ReplicaId == replica && p is { IsHeard: true, Divergence: null });
+        || ProcessesOf(replica).Any(static peer => peer is { IsHeard: true, Divergence: null });
 
-    public long SilentMs(ReplicaId replica) => _all.GetValueOrDefault(replica)?.SilentMs ?? 0;
+    public long SilentMs(ReplicaId replica) => Of(replica).SilentMs;
 
-    public long StalledMs(ReplicaId replica) =>
-        _all.TryGetValue(replica, out var absence) ? Math.Max(absence.StalledMs, absence.DisagreedMs) : 0;
+    /// <summary>For how long it has not synced the mutations or the registry for which tombstones wait.</summary>
+    public long StalledMs(ReplicaId replica) => Math.Max(Of(replica).StalledMs, Of(replica).DisagreedMs);
 
     /// <summary>For how long it has reported that its log makes no progress.</summary>
-    public long StuckMs(ReplicaId replica) => _all.GetValueOrDefault(replica)?.StuckMs ?? 0;
+    public long StuckMs(ReplicaId replica) => Of(replica).StuckMs;
 
     /// <summary>Reads the last statuses.</summary>
     /// <param name="passedMs">The time to count against the replicas that are silent or behind.</param>
@@ -48,14 +51,15 @@ internal sealed class Absences(
         }
     }
 
-    private IEnumerable<Peer> ProcessesOf(RegisteredReplica entry) =>
-        peers.All.Where(peer => peer.ReplicaId == entry.ReplicaId);
+    private Absence Of(ReplicaId replica) => _all.GetValueOrDefault(replica, _none);
+
+    private IEnumerable<Peer> ProcessesOf(ReplicaId replica) => peers.All.Where(peer => peer.ReplicaId == replica);
 
     private void CountSilence(Absence absence, RegisteredReplica entry, long passedMs)
     {
         var isThere = IsHeard(entry.ReplicaId) && !HasStoppedLoading(entry);
         absence.SilentMs = isThere ? 0 : absence.SilentMs + passedMs;
-        var isStuck = ProcessesOf(entry).Any(static peer => peer.Health.IsStuck);
+        var isStuck = ProcessesOf(entry.ReplicaId).Any(static peer => peer.Health.IsStuck);
         absence.StuckMs = isStuck ? absence.StuckMs + passedMs : 0;
     }
 
@@ -67,6 +71,7 @@ internal sealed class Absences(
             (absence.Target, absence.TargetMs, absence.StalledMs) = (synced, context.ElapsedMs, 0);
             return;
         }
+        // Silence and a load excuse a replica only until the tombstones have spent their budget.
         var couldSync = IsHeard(entry.ReplicaId) && !IsLoading(entry);
         if (tombstones.IsSpent || couldSync)
             absence.StalledMs += passedMs;
@@ -96,10 +101,11 @@ internal sealed class Absences(
 
     // It may never serve, so it is waited for no longer than a dead one.
     private bool HasStoppedLoading(RegisteredReplica entry) =>
-        ProcessesOf(entry).Any(peer => context.ElapsedMs - peer.StoppedLoadingMs < context.Times.TimeoutMs);
+        ProcessesOf(entry.ReplicaId).Any(peer => context.ElapsedMs - peer.StoppedLoadingMs < context.Times.TimeoutMs);
 
     // A load may take long, and reports nothing as synced. A replica that stores the registry has a working disk.
-    private bool IsLoading(RegisteredReplica entry) => ProcessesOf(entry).Where(static peer => !peer.Ready)
+    private bool IsLoading(RegisteredReplica entry) => ProcessesOf(entry.ReplicaId)
+        .Where(static peer => !peer.Ready)
         .Any(peer => peer.Replica != entry.Incarnation || registrations.IsAgreed(peer.Replica));
 
     // Nobody may be able to supply the last mutations of an origin that is gone.

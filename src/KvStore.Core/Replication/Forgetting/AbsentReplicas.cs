@@ -5,7 +5,7 @@ namespace KvStore.Core.Replication.Forgetting;
 //
 // 1. A replica is absent while it is silent, or does not sync the mutations for which tombstones wait (Absences). That
 //    time counts only while the voter runs and hears a majority.
-// 2. A voter whose budget for an absent replica is spent sends the leader a ForgetVote twice a second.
+// 2. A voter whose budget for an absent replica is spent (WaitBudgets) sends the leader a ForgetVote twice a second.
 // 3. With fresh votes of a majority, the leader commits the changed registry as an entry of consensus. The replica's
 //    entry in it gets the leader's cutoff for its origin, which its return needs (Merge).
 //
@@ -28,157 +28,147 @@ namespace KvStore.Core.Replication.Forgetting;
 /// <remarks>
 /// Invariants: a minority forgets nobody, and a replica never forgets itself.
 /// </remarks>
-internal sealed class AbsentReplicas(
-    ReplicaContext context,
-    Peers peers,
-    Origins origins,
-    TombstoneBudget tombstones,
-    Quorum quorum,
-    Registrar registrar,
-    StatusRelay relay,
-    Groups groups)
+internal sealed class AbsentReplicas
 {
-    /// <summary>Long enough for a reboot or a repair, after which a copy to another node would be wasted.</summary>
-    private const long ReplaceAfterMs = TimeSpan.MillisecondsPerHour;
-
-    private readonly Absences _absences = new(context, peers.Registrations, peers, origins, tombstones);
-    private readonly UnsettledVotes _unsettled = new(context, peers.Registrations);
+    private readonly ReplicaContext _context;
+    private readonly Peers _peers;
+    private readonly Origins _origins;
+    private readonly TombstoneBudget _tombstones;
+    private readonly Quorum _quorum;
+    private readonly Registrar _registrar;
+    private readonly StatusRelay _relay;
+    private readonly Absences _absences;
+    private readonly UnsettledVotes _unsettled;
+    private readonly WaitBudgets _budgets;
 
     // Bounded by the registry.
     private readonly Dictionary<ReplicaId, (ForgetVote Vote, long UntilMs)> _votes = [];
-
-    // The replicas that took no vote when all were there.
-    private ReplicaId[] _unwilling = [];
     private long _checkedMs;
 
-    // The count of collected tombstones, and when it last rose.
-    private (long Count, long AtMs) _collected;
+    public AbsentReplicas(
+        ReplicaContext context, Peers peers, Origins origins, TombstoneBudget tombstones, Quorum quorum,
+        Registrar registrar, StatusRelay relay, Groups groups)
+    {
+        (_context, _peers, _origins, _tombstones) = (context, peers, origins, tombstones);
+        (_quorum, _registrar, _relay) = (quorum, registrar, relay);
+        _absences = new(context, peers.Registrations, peers, origins, tombstones);
+        _unsettled = new(context, peers.Registrations);
+        _budgets = new(context, peers, tombstones, groups, _absences, _unsettled);
+    }
 
-    private ReplicaRegistry Registry => peers.Registry;
+    private ReplicaRegistry Registry => _peers.Registry;
 
-    private Electorate Electorate => quorum.Electorate;
+    private Electorate Electorate => _quorum.Electorate;
 
-    private bool UsesConsensus => context.Has(Capability.ForgettingByConsensus);
+    private bool UsesConsensus => _context.Has(Capability.ForgettingByConsensus);
 
-    private long VoteLifetimeMs => context.Times.TimeoutMs;
+    private long VoteLifetimeMs => _context.Times.TimeoutMs;
 
     public void OnVote(ForgetVote vote)
     {
         if (Electorate.Find(vote.Replica) is { } voter)
-            _votes[voter.ReplicaId] = (vote, context.ElapsedMs + VoteLifetimeMs);
+            _votes[voter.ReplicaId] = (vote, _context.ElapsedMs + VoteLifetimeMs);
     }
 
     public void Tick()
     {
-        var intervalMs = context.Settings.StatusIntervalMs;
-        var passedMs = context.ElapsedMs - _checkedMs;
-        if (passedMs < intervalMs || Registry.Entries.Count < 2)
+        // A single replica has nobody to wait for.
+        if (Registry.Entries.Count < 2)
             return;
-        _checkedMs = context.ElapsedMs;
-        if (_collected.Count != context.Counters.Collected)
-            _collected = (context.Counters.Collected, context.ElapsedMs);
-        var silent = Registry.Current.Where(entry => !IsHeard(entry.ReplicaId)).ToList();
-        if (silent.Count == 0)
-            _unwilling = [.. Learners()];
-        // Neither a pause of this node counts, nor time in a minority: when a network heals, some nodes meet first.
-        var hearsMajority = IsMajority(Electorate.Voters.Count - silent.Count(static entry => entry.Votes));
-        _absences.Update(hearsMajority ? Math.Min(passedMs, 2 * intervalMs) : 0);
-        var isLinkBroken = relay.Send();
-        tombstones.Note(
-            silent.Count > 0 || _absences.IsAnyBehind || isLinkBroken, peers.All.Any(static peer => !peer.Ready));
+        var passedMs = _context.ElapsedMs - _checkedMs;
+        if (passedMs < _context.Settings.StatusIntervalMs)
+            return;
+        _checkedMs = _context.ElapsedMs;
+        Measure(passedMs);
         _unsettled.Settle();
-        if (MayVote() && Registry.Current.Where(IsOverdue).Select(static e => e.ReplicaId).ToArray() is [_, ..] overdue)
-            Vote(overdue);
-        Count();
+        if (MayVote())
+            Vote();
+        RemoveExpiredVotes();
+        if (UsesConsensus)
+            ForgetByConsensus();
+        else if (MayVote())
+            ForgetWithoutConsensus();
     }
 
-    private bool MayVote() =>
-        context.Settings.ForgetAfterMs > 0
-        && context.Has(Capability.AutomaticForgetting)
-        && Electorate.MayVote(Electorate.Registry);
+    private void Measure(long passedMs)
+    {
+        var silent = Registry.Current.Where(entry => !_absences.IsHeard(entry.ReplicaId)).ToList();
+        _budgets.Update(hearsAll: silent.Count == 0);
+        // Neither a pause of this node counts, nor time in a minority: when a network heals, some nodes meet first.
+        var hearsMajority = IsMajority(Electorate.Voters.Count - silent.Count(static entry => entry.Votes));
+        _absences.Update(hearsMajority ? Math.Min(passedMs, 2 * _context.Settings.StatusIntervalMs) : 0);
+        var isLinkBroken = _relay.Send();
+        var isAnyAwaited = silent.Count > 0 || _absences.IsAnyBehind || isLinkBroken;
+        _tombstones.Note(isAnyAwaited, _peers.All.Any(static peer => !peer.Ready));
+    }
+
+    private bool MayVote()
+    {
+        // The operator has turned automatic forgetting off.
+        if (_context.Settings.ForgetAfterMs <= 0)
+            return false;
+        return _context.Has(Capability.AutomaticForgetting) && Electorate.MayVote(Electorate.Registry);
+    }
 
     private bool IsMajority(int voters) => Electorate.Total.IsMajority(voters);
 
-    private bool IsHeard(ReplicaId replica) => _absences.IsHeard(replica);
-
-    private bool IsOverdue(RegisteredReplica entry)
+    private void Vote()
     {
-        var (settings, silentMs) = (context.Settings, _absences.SilentMs(entry.ReplicaId));
-        if (silentMs >= context.Times.TimeoutMs && HasSuccessor(entry))
-            return true;
-        if (_unsettled.MayHaveActed(entry.ReplicaId))
-            return false;
-        if (silentMs >= settings.ForgetAfterMs)
-            return true;
-        var absentMs = Math.Max(silentMs, UsesConsensus ? _absences.StalledMs(entry.ReplicaId) : 0);
-        if (tombstones.IsSpent && absentMs >= PatienceMs(entry))
-            return true;
-        var mayReplace = settings.ForgetAfterMs == ReplicaSettings.WhenNeeded && absentMs >= ReplaceAfterMs;
-        if (mayReplace && IsAwaited())
-            return true;
-        // A replica that is only behind ends the wait sooner by catching up than by loading again.
-        var haltedMs = Math.Max(silentMs, _absences.StuckMs(entry.ReplicaId));
-        return haltedMs >= settings.SilenceMs && AreSlotsWaiting();
-    }
-
-    // A node that was just forgotten may have returned before the others could collect enough. A collection that
-    // is still running does not wait for it.
-    private long PatienceMs(RegisteredReplica entry)
-    {
-        var fullMs = context.Settings.SilenceMs;
-        var isBack = peers.Registrations.Forgotten.Any(
-            f => f.Name == entry.Name && context.ElapsedMs - f.AtMs < fullMs / 2);
-        return isBack && context.ElapsedMs - _collected.AtMs >= context.Times.TimeoutMs
-            ? fullMs / 5
-            : fullMs;
-    }
-
-    private bool HasSuccessor(RegisteredReplica entry) => Registry.Current.Any(other =>
-        other.ReplicaId != entry.ReplicaId && other.Name == entry.Name && other.Complete && IsHeard(other.ReplicaId));
-
-    // A spare waits for a place in a group, a replica that has joined since for a vote, and an upgrade for all.
-    private bool IsAwaited() =>
-        groups.HasSpare || Learners().Except(_unwilling).Any(IsHeard)
-        || context.Protocol().Offered > context.ActiveProtocol;
-
-    private IEnumerable<ReplicaId> Learners() =>
-        Registry.Current.Where(static e => e is { Complete: true, VoteChanges: 0 }).Select(static e => e.ReplicaId);
-
-    private bool AreSlotsWaiting()
-    {
-        var (slots, group) = (groups.Map, context.Settings.Group.Name);
-        return slots[group].Owned != slots[group].Target || slots.Move?.DroppedBy == group;
-    }
-
-    private void Vote(ReplicaId[] overdue)
-    {
-        var vote = new ForgetVote(context.Identity.Incarnation, Electorate.Registry, overdue);
+        var overdue = Registry.Current.Where(_budgets.IsOverdue).Select(static e => e.ReplicaId).ToArray();
+        if (overdue.Length == 0)
+            return;
+        var vote = new ForgetVote(_context.Identity.Incarnation, Electorate.Registry, overdue);
         OnVote(vote);
-        var listeners = Registry.Current
-            .Where(e => UsesConsensus ? e.Incarnation == context.Leader.Leader : e.Votes)
-            .Where(e => e.Incarnation != vote.Replica && IsHeard(e.ReplicaId))
-            .ToList();
+        var listeners = Registry.Current.Where(IsListener).ToList();
         if (!UsesConsensus)
             _unsettled.Add(overdue, listeners.Select(static e => e.ReplicaId));
         foreach (var listener in listeners)
-            context.Outbox.SendAtOnce(listener.Incarnation, vote);
+            _context.Outbox.SendAtOnce(listener.Incarnation, vote);
     }
 
-    private void Count()
+    // Whether this replica sends its votes to another. With consensus only the leader counts them.
+    private bool IsListener(RegisteredReplica entry)
     {
-        foreach (var voter in _votes.Keys.Where(id => _votes[id].UntilMs < context.ElapsedMs))
+        if (entry.Incarnation == _context.Identity.Incarnation)
+            return false;
+        if (!_absences.IsHeard(entry.ReplicaId))
+            return false;
+        return UsesConsensus ? entry.Incarnation == _context.Leader.Leader : entry.Votes;
+    }
+
+    private void RemoveExpiredVotes()
+    {
+        foreach (var voter in _votes.Keys.Where(id => _votes[id].UntilMs < _context.ElapsedMs))
             _votes.Remove(voter);
+    }
+
+    private void ForgetByConsensus()
+    {
+        // This applies to a learner too, since it may take a vote before the decision is committed.
+        var keepsVote = Registry.Current.All(static entry => entry.Durable);
+        _quorum.Decide(RegistryWithout(Outvoted(), keepsVote));
+    }
+
+    // Before protocol 16, each voter acts on a majority by itself, but only if its own budget is spent too.
+    private void ForgetWithoutConsensus()
+    {
+        if (RegistryWithout(Outvoted().Where(_budgets.IsOverdue), keepsVote: false) is { } changed)
+            _registrar.Announce(changed);
+    }
+
+    // The other replicas that a majority has voted to forget, under the registry that this one knows.
+    private IEnumerable<RegisteredReplica> Outvoted()
+    {
         var votes = _votes.Values.Select(static cast => cast.Vote).Where(cast => cast.Registry == Electorate.Registry);
-        var outvoted = Registry.Current
-            .Where(e => e.ReplicaId != context.Identity.ReplicaId && (UsesConsensus || (MayVote() && IsOverdue(e))))
-            .Where(e => IsMajority(votes.Count(cast => cast.Absent.Contains(e.ReplicaId))))
-            // A learner too, since it may take a vote before the decision is committed.
-            .Select(e => e with { KeepsVote = UsesConsensus && Registry.Current.All(static c => c.Durable) })
-            .ToList();
-        var changed = outvoted.Count > 0 ? outvoted.Aggregate(Registry, origins.CutOff) : null;
-        if (UsesConsensus)
-            quorum.Decide(changed);
-        else if (changed is not null)
-            registrar.Announce(changed);
+        return Registry.Current
+            .Where(e => e.ReplicaId != _context.Identity.ReplicaId)
+            .Where(e => IsMajority(votes.Count(cast => cast.Absent.Contains(e.ReplicaId))));
+    }
+
+    // The registry in which these replicas are forgotten; null if there are none.
+    private ReplicaRegistry? RegistryWithout(IEnumerable<RegisteredReplica> replicas, bool keepsVote)
+    {
+        var entries = replicas.Select(e => e with { KeepsVote = keepsVote }).ToList();
+        return entries.Count > 0 ? entries.Aggregate(Registry, _origins.CutOff) : null;
     }
 }

@@ -22,13 +22,20 @@ internal sealed class UnsettledVotes(ReplicaContext context, Registrations regis
 
     public void Settle()
     {
-        var registry = registrations.Registry;
-        _proposed.RemoveWhere(id => registry.Find(id) is not { Forgotten: false });
-        _listeners.RemoveWhere(id => _proposed.Count == 0
-            || registry.Find(id) is not { Forgotten: false } voter
-            || (registrations.IsAgreed(voter.Incarnation)
-                && registrations.ReportOf(id)?.ReceivedMs > _votedMs + context.Times.SettleMs));
+        _proposed.RemoveWhere(id => registrations.Registry.Find(id) is not { Forgotten: false });
+        if (_proposed.Count == 0)
+            _listeners.Clear();
+        _listeners.RemoveWhere(IsSettled);
         if (_listeners.Count == 0)
             _proposed.Clear();
+    }
+
+    private bool IsSettled(ReplicaId listener)
+    {
+        if (registrations.Registry.Find(listener) is not { Forgotten: false } voter)
+            return true;
+        // A voter that still has this replica's registry well after the last vote has not acted on it.
+        var hasReportedSince = registrations.ReportOf(listener)?.ReceivedMs > _votedMs + context.Times.SettleMs;
+        return hasReportedSince && registrations.IsAgreed(voter.Incarnation);
     }
 }
