@@ -87,8 +87,10 @@ internal sealed class Candidates(ReplicaContext context, Peers peers, Connectivi
     /// <summary>Whether a connected peer expects a leader that this replica cannot follow.</summary>
     public bool ExpectsOtherLeader(Peer peer)
     {
+        if (LooksToSelf(peer))
+            return false;
         var expected = peer.Leader.Leader;
-        if (expected == IncarnationId.None || expected == Self)
+        if (expected == IncarnationId.None)
             return false;
         var isConnected = links.Of(peer.Replica)?.State > HealthState.Absent;
         return isConnected && !MayFollow(peers.Find(expected));
@@ -118,6 +120,7 @@ internal sealed class Candidates(ReplicaContext context, Peers peers, Connectivi
             .Where(other => other.Leader.Leader != peer.Replica).ToList();
         if (!_health.AreMajority(others.Select(static other => other.Replica)))
             return false;
+        // One of that majority must be able to lead as many voters as the peer.
         var served = links.Of(peer.Replica)?.Coverage.CoreVoters ?? 0;
         if (isEligible && links.Own.Coverage.CoreVoters >= served)
             return true;
@@ -125,9 +128,13 @@ internal sealed class Candidates(ReplicaContext context, Peers peers, Connectivi
             .Any(other => links.Of(other.Replica)?.Coverage.CoreVoters >= served);
     }
 
+    // Whether a peer reports that a majority follows its leader, and that leader is not this replica.
     private bool ReportsMajority(Peer peer)
     {
-        if (peer.Leader.Claim == 0 || LooksToSelf(peer))
+        if (LooksToSelf(peer))
+            return false;
+        // A peer that only awaits a candidate has no leader yet.
+        if (peer.Leader.Claim == 0)
             return false;
         return links.Of(peer.Replica)?.MajorityLeader == peer.Leader.Leader;
     }

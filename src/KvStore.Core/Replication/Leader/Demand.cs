@@ -4,7 +4,7 @@ namespace KvStore.Core.Replication.Leader;
 /// Finds the follower whose clients cause nearly all of the leader's work, as CockroachDB's leases follow the workload.
 /// It counts batches, because each costs a follower one round trip.
 /// </summary>
-internal sealed class Demand(ReplicaContext context)
+internal sealed class Demand(ReplicaContext context, Peers peers)
 {
     /// <summary>Rates are measured and reported this often.</summary>
     private const long IntervalMs = 1_000;
@@ -29,7 +29,7 @@ internal sealed class Demand(ReplicaContext context)
     public long Batches { get; set; }
 
     /// <summary>The follower that has had nearly all of the load for long enough; otherwise null.</summary>
-    public IncarnationId? Favourite => _sustained.IsOn && Percent > 0 ? _busiest : null;
+    public Peer? Favourite => _sustained.IsOn && Percent > 0 ? peers.Find(_busiest) : null;
 
     /// <summary>That follower's share of the load now; 0 if no follower has nearly all of it.</summary>
     public int Percent { get; private set; }
@@ -42,37 +42,74 @@ internal sealed class Demand(ReplicaContext context)
     {
         if (context.Settings.FollowClientsMs == 0)
             return;
-        if (context.RunningMs - _measuredAtMs is >= IntervalMs and var passedMs)
-            Measure(passedMs);
-        var (top, total) = ((Node: IncarnationId.None, Rate: 0L), _ownRate);
-        foreach (var (node, (rate, atMs)) in _reports)
+        var passedMs = context.RunningMs - _measuredAtMs;
+        if (passedMs >= IntervalMs)
         {
-            if (context.RunningMs - atMs > ReportMs)
-                _reports.Remove(node);
-            else
-                (top, total) = (rate > top.Rate ? (node, rate) : top, total + rate);
+            (_ownRate, Batches, _measuredAtMs) = (1_000 * Batches / passedMs, 0, context.RunningMs);
+            ReportOwnRate();
         }
-
-        var percent = top.Rate < LeastBatchesPerSecond ? 0 : (int)(100 * top.Rate / total);
-        Percent = context.Leader.IsActive && percent >= context.Settings.FollowClientsPercent ? percent : 0;
-        if (!context.Leader.IsActive || (Percent > 0 && top.Node != _busiest))
+        RemoveOldReports();
+        if (context.Leader.IsActive)
+        {
+            CompareLoads();
+        }
+        else
+        {
+            Percent = 0;
             _sustained.Reset();
+        }
+    }
+
+    private void ReportOwnRate()
+    {
+        if (!context.Has(Capability.ClientLoads))
+            return;
+        // The leader counts a node that sends no report as idle.
+        if (_ownRate == 0)
+            return;
+        var (self, view) = (context.Identity.Incarnation, context.Leader);
+        var isFollowing = view.Claim > 0 && view.Leader != self;
+        if (isFollowing)
+            context.Outbox.SendWithoutData(view.Leader, new ClientLoad(self, _ownRate));
+    }
+
+    private void RemoveOldReports()
+    {
+        foreach (var (node, report) in _reports)
+        {
+            if (context.RunningMs - report.AtMs > ReportMs)
+                _reports.Remove(node);
+        }
+    }
+
+    private void CompareLoads()
+    {
+        (var node, Percent) = FindDominant();
         if (Percent == 0)
         {
             _sustained.Drain(DrainFactor * context.TickMs, context.Settings.FollowClientsMs);
             return;
         }
-
-        _busiest = top.Node;
+        // The evidence for one follower does not count for another.
+        if (node != _busiest)
+            _sustained.Reset();
+        _busiest = node;
         _sustained.Fill(context.TickMs);
     }
 
-    private void Measure(long passedMs)
+    // Returns the follower that has nearly all of the load now, and its share. The share is 0 if there is none.
+    private (IncarnationId Node, int Percent) FindDominant()
     {
-        (_ownRate, Batches, _measuredAtMs) = (1_000 * Batches / passedMs, 0, context.RunningMs);
-        var (self, leader) = (context.Identity.Incarnation, context.Leader);
-        if (_ownRate > 0 && leader.Claim > 0 && leader.Leader != self
-            && context.Has(Capability.ClientLoads))
-            context.Outbox.SendWithoutData(leader.Leader, new ClientLoad(self, _ownRate));
+        var (topNode, topRate, total) = (IncarnationId.None, 0L, _ownRate);
+        foreach (var (node, (rate, _)) in _reports)
+        {
+            total += rate;
+            if (rate > topRate)
+                (topNode, topRate) = (node, rate);
+        }
+        if (topRate < LeastBatchesPerSecond)
+            return default;
+        var percent = (int)(100 * topRate / total);
+        return percent >= context.Settings.FollowClientsPercent ? (topNode, percent) : default;
     }
 }

@@ -16,7 +16,7 @@ namespace KvStore.Core.Replication.Leader;
 //    timeout. A leader claims it again after a pause.
 // 3. Step down for a claimant with more followers. So a returning node does not take the role back.
 // 4. Before the first command, wait until the peers follow, and apply what they had (Takeover).
-// 5. Hand the role over when you become ineligible, or a follower has outranked you for the grace time.
+// 5. Hand the role over when you become ineligible, or a follower has outranked you for the grace time (Succession).
 // 6. Ignore a lagging peer if a healthy majority does not follow it, and one of them reaches as many voters. A leader
 //    that lags itself ignores nobody, because it needs a successor.
 //
@@ -49,8 +49,7 @@ internal sealed class Elector
     private readonly MedianTime _median;
     private readonly Candidates _candidates;
     private readonly Takeover _takeover;
-    private readonly Hysteresis _outranked;
-    private bool _isChosen;
+    private readonly Succession _succession;
     private long _claims;
     private long _claimedAtMs = -1;
 
@@ -64,8 +63,8 @@ internal sealed class Elector
         _median = new(context, peers);
         _candidates = new(context, peers, links, _median);
         _takeover = new(context, peers, causality, scheduler);
-        _outranked = new(context.Times.GraceMs);
-        Demand = new(context);
+        Demand = new(context, peers);
+        _succession = new(context, peers, links, _candidates, Demand);
     }
 
     /// <summary>Set by the owner while the node is stopping or cannot write its log.</summary>
@@ -76,8 +75,8 @@ internal sealed class Elector
 
     public Demand Demand { get; }
 
-    /// <summary>The last follower that this replica has handed over to for its share of the load.</summary>
-    public LoadMove? LastLoadMove { get; private set; }
+    /// <inheritdoc cref="Succession.LastLoadMove"/>
+    public LoadMove? LastLoadMove => _succession.LastLoadMove;
 
     public LeaderView View => _context.Leader;
 
@@ -109,13 +108,18 @@ internal sealed class Elector
 
     private bool HasPaused => _context.HasPaused && _peers.HasMembers;
 
+    private bool IsAwaitingCandidate => Role == Role.Waiting && View.Leader != IncarnationId.None;
+
     private bool IsEligible
     {
         get
         {
             if (Declines || IsRetiring)
                 return false;
-            if (_scheduler.ClockFault is not null || _median.IsOwnOff)
+            // The leader's time decides when keys expire, so it must be trusted, and close to the peers' times.
+            if (_scheduler.ClockFault is not null)
+                return false;
+            if (_median.IsOwnOff)
                 return false;
             return _context.Stage.IsServing && _peers.Guard.Refusal is null;
         }
@@ -130,12 +134,13 @@ internal sealed class Elector
         _links.Tick();
         _candidates.IgnoreDispensable(IsEligible);
         Demand.Tick();
-        _isChosen &= IsEligible;
+        if (!IsEligible)
+            _succession.IsChosen = false;
         // Only another leader clears the verdict, or each failed handover would cost the grace time again.
-        if (IsClaiming)
-            YieldToBetter();
-        else if (Role == Role.Following)
-            _outranked.Reset();
+        if (Role == Role.Following)
+            _succession.ClearVerdict();
+        if (IsClaiming && _succession.Tick() is { } successor)
+            Await(successor.Replica);
         Update();
     }
 
@@ -147,8 +152,7 @@ internal sealed class Elector
         _median.Hear(peer, RunningMs);
         if (status.Leader.Sequence >= peer.Leader.Sequence)
             peer.Leader = status.Leader;
-        var followsThisClaim = (status.Leader.Leader, status.Leader.Claim) == (Self, View.Claim);
-        if (Role == Role.TakingOver && followsThisClaim)
+        if (Role == Role.TakingOver && status.Leader.Names(Self, View.Claim))
             _takeover.OnFollowed(status);
         Update();
     }
@@ -157,7 +161,7 @@ internal sealed class Elector
     public void HandOver(IncarnationId successor)
     {
         _peers.Health.Forgive(successor);
-        _isChosen = successor == Self;
+        _succession.IsChosen = successor == Self;
         if (IsClaiming && _candidates.MayLead(_peers.Find(successor)))
             Await(successor);
     }
@@ -208,40 +212,48 @@ internal sealed class Elector
     private void FindLeader()
     {
         var current = _peers.Find(View.Leader);
-        var keepsLeader = _candidates.MayFollow(current) && Candidates.Claims(current);
-        if ((keepsLeader ? current : _candidates.BestClaimant()) is { } claimant)
-        {
+        if (_candidates.MayFollow(current) && Candidates.Claims(current))
+            Follow(current);
+        else if (_candidates.BestClaimant() is { } claimant)
             Follow(claimant);
-            return;
-        }
-        var successor = NamedSuccessor(current);
+        else
+            ClaimOrAwait();
+    }
+
+    private void ClaimOrAwait()
+    {
+        var successor = NamedSuccessor();
         var candidate = successor ?? _candidates.Oldest(IsEligible);
-        var isDue = candidate == Self && MayClaimAtOnce(isNamed: successor is not null);
-        // At most one claim for each tick, so that crossed statuses cannot keep each other going.
-        if ((isDue || IsOverdue(candidate)) && _claimedAtMs != RunningMs)
+        if (ShouldClaim(candidate, isNamed: successor is not null))
             Claim();
         else
             Await(candidate);
     }
 
     // A leader that has stepped down names its successor. A replica that waits keeps to the one that it has named.
-    private IncarnationId? NamedSuccessor(Peer? formerLeader)
+    private IncarnationId? NamedSuccessor()
     {
-        var hasSteppedDown = Role == Role.Following && _candidates.IsReached(formerLeader);
-        var named = hasSteppedDown ? formerLeader!.Leader : View;
-        if (named.Leader == Self)
-            return named.Claim == 0 ? Self : null;
-        var peer = _peers.Find(named.Leader);
+        var formerLeader = Followed;
+        var view = _candidates.IsReached(formerLeader) ? formerLeader.Leader : View;
+        if (view.Awaits(Self))
+            return Self;
+        var peer = _peers.Find(view.Leader);
         if (!_candidates.MayLead(peer))
             return null;
         // Two claimants may each step down for the other. Neither is then the other's successor.
-        var awaitsSelf = peer.Leader.Claim == 0 && _candidates.LooksToSelf(peer);
-        return awaitsSelf ? null : named.Leader;
+        return peer.Leader.Awaits(Self) ? null : peer.Replica;
     }
 
-    // Unless the leader has just named it, a claim could take followers from a successor that is out of reach.
-    private bool MayClaimAtOnce(bool isNamed)
+    private bool ShouldClaim(IncarnationId candidate, bool isNamed)
     {
+        // It claims at most once in a tick, so that crossed statuses cannot keep each other going.
+        if (_claimedAtMs == RunningMs)
+            return false;
+        if (IsOverdue(candidate))
+            return true;
+        if (candidate != Self)
+            return false;
+        // Unless the leader has just named it, a claim could take followers from a successor that is out of reach.
         if (isNamed && Role == Role.Following)
             return true;
         return !_candidates.Followable.Any(_candidates.ExpectsOtherLeader);
@@ -251,7 +263,7 @@ internal sealed class Elector
     // role at once, and step down for each other.
     private bool IsOverdue(IncarnationId candidate)
     {
-        if (Role != Role.Waiting || View.Leader == IncarnationId.None)
+        if (!IsAwaitingCandidate)
             return false;
         var patienceMs = candidate == Self ? _context.Times.GraceMs : _context.Times.TimeoutMs;
         return RunningMs - _sinceMs >= patienceMs;
@@ -262,19 +274,10 @@ internal sealed class Elector
     {
         if (_candidates.BestClaimant() is { } rival && _candidates.HasBetterClaim(rival))
             Follow(rival);
-        else if (!IsEligible && FitSuccessor() is { } successor)
+        else if (!IsEligible && _succession.FindReplacement() is { } successor)
             Await(successor.Replica);
         else if (Role == Role.TakingOver)
             CatchUp();
-    }
-
-    private Peer? FitSuccessor()
-    {
-        // A replica that claimed the role because its candidate did not must not hand it straight back.
-        if (!_candidates.Reached.Any(_candidates.LooksToSelf))
-            return null;
-        var oldest = _peers.Find(_candidates.Oldest(isEligible: false));
-        return _candidates.MayLead(oldest) ? oldest : null;
     }
 
     private void CatchUp()
@@ -287,42 +290,6 @@ internal sealed class Elector
         else if (isDone)
             Activate();
     }
-
-    // Each move raises the leader's rank, so the moves end while the links stay as they are.
-    private void YieldToBetter()
-    {
-        var best = _candidates.Reached.Where(MaySucceed)
-            .Where(peer => _links.Of(peer.Replica)?.Outranks(_links.Own) == true)
-            .OrderBy(static peer => (peer.StartedMs, peer.Replica))
-            .MaxBy(peer => _links.Of(peer.Replica)!.Value.Rank);
-        if (best is null)
-        {
-            _outranked.Drain(_context.TickMs, _context.Times.PatienceMs);
-            if (!_isChosen)
-                YieldToClients();
-            return;
-        }
-        _outranked.Fill(_context.TickMs + (_peers.Health.IsBusy ? 0 : _context.PausedMs));
-        if (_outranked.IsOn)
-            Await(best.Replica);
-    }
-
-    // The load only breaks a tie of ranks.
-    private void YieldToClients()
-    {
-        if (Demand.Favourite is not { } node || _peers.Find(node) is not { } peer)
-            return;
-        // A node without a vote is often distant, and would slow commits down.
-        if (!MaySucceed(peer) || !_peers.Health.Votes(node))
-            return;
-        if (peer.Health.State != HealthState.Healthy || _links.Of(node)?.Rank != _links.Own.Rank)
-            return;
-        LastLoadMove = new(peer.Name, Demand.Percent);
-        Await(node);
-    }
-
-    private bool MaySucceed(Peer peer) =>
-        _candidates.LooksToSelf(peer) && _candidates.MayLead(peer) && !_peers.IsForgotten(peer);
 
     private void Follow(Peer claimant) => LookTo(claimant.Replica, claimant.Leader.Claim);
 
@@ -340,7 +307,7 @@ internal sealed class Elector
     private void LookTo(IncarnationId leader, long claim)
     {
         // One wait lasts through a change of the candidate.
-        if (Role != Role.Waiting || View.Leader == IncarnationId.None)
+        if (!IsAwaitingCandidate)
             _sinceMs = RunningMs;
         Report(View with { Leader = leader, Claim = claim, IsActive = false });
     }

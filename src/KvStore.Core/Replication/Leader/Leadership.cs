@@ -64,8 +64,7 @@ public sealed class Leadership
     /// True if no live peer depends on this replica as its leader, so that it can stop without errors. A successor
     /// depends on it until it is active, because it may be fetching values that only this replica has.
     /// </summary>
-    public bool HasHandedOver => !_peers.All.Where(_peers.IsLive).Any(p =>
-        p.Leader.IsEligible && (p.Leader.Leader == Self || (p.Leader.Leader == p.Replica && !p.Leader.IsActive)));
+    public bool HasHandedOver => !_peers.All.Where(IsCandidate).Any(DependsOnSelf);
 
     /// <summary>
     /// True while this replica has writes of a live peer out of order, from beyond a gap or from anti-entropy. A read
@@ -85,16 +84,32 @@ public sealed class Leadership
     }
 
     /// <summary>How the peers contradict this replica's clock; null if they do not, or none is fit to lead.</summary>
-    public string? ClockContradiction => !_peers.All.Any(IsCandidate) ? null
-        : _context.Time.Fault ?? (_election.IsTimeOff ? "its time is more than 2 s from its group's median" : null);
+    public string? ClockContradiction
+    {
+        get
+        {
+            if (!_peers.All.Any(IsCandidate))
+                return null;
+            if (_context.Time.Fault is { } fault)
+                return fault;
+            return _election.IsTimeOff ? "its time is more than 2 s from its group's median" : null;
+        }
+    }
 
     /// <summary>Why this replica has had no leader for a while although a majority has one; otherwise null.</summary>
-    public string? LeaderOutOfReach =>
-        _election.OutOfReach is var (leader, sinceMs)
-        && _context.RunningMs - sinceMs >= _context.Times.PatienceMs
-            ? $"this node cannot reach {_peers.Registry.FindCurrent(leader)?.Name ?? "a node"}, "
-                + "the leader that a majority follows"
-            : null;
+    public string? LeaderOutOfReach
+    {
+        get
+        {
+            if (_election.OutOfReach is not var (leader, sinceMs))
+                return null;
+            // A short gap is not worth a report, because a handover often ends it.
+            if (_context.RunningMs - sinceMs < _context.Times.PatienceMs)
+                return null;
+            var name = _peers.Registry.FindCurrent(leader)?.Name ?? "a node";
+            return $"this node cannot reach {name}, the leader that a majority follows";
+        }
+    }
 
     /// <inheritdoc cref="Elector.IsRetiring"/>
     internal bool IsRetiring { get => _election.IsRetiring; set => _election.IsRetiring = value; }
@@ -116,8 +131,9 @@ public sealed class Leadership
     public bool MayHaveWritten(IncarnationId leader, long number, ReadOnlySpan<byte> key)
     {
         var side = 1 + _peers.All.Count(peer => _peers.IsLive(peer) && peer.Leader.Leader == Self);
-        return (leader != Self && !_peers.Replicas.MeetsEveryMajority(side))
-            || _recent.MayTouch(leader, number, key);
+        if (leader != Self && !_peers.Replicas.MeetsEveryMajority(side))
+            return true;
+        return _recent.MayTouch(leader, number, key);
     }
 
     /// <summary>
@@ -127,18 +143,23 @@ public sealed class Leadership
     /// <returns>Null if the request was made, otherwise why not.</returns>
     public string? MoveTo(string name)
     {
-        var peer = _peers.All.FirstOrDefault(p => p.Name == name && _peers.IsLive(p));
-        var isSelf = name == _context.Identity.Name;
         if (name == LeaderName)
             return Choose(Followed ?? Self);
-        if (!isSelf && peer is null)
-            return $"'{name}' is not the name of a node that is reachable and serving";
-        if (!(isSelf ? _election.View : peer!.Leader).IsEligible)
+        if (name == _context.Identity.Name)
+            return ChooseIfFit(name, Self, _election.View);
+        if (_peers.All.FirstOrDefault(p => p.Name == name && _peers.IsLive(p)) is { } peer)
+            return ChooseIfFit(name, peer.Replica, peer.Leader);
+        return $"'{name}' is not the name of a node that is reachable and serving";
+    }
+
+    private string? ChooseIfFit(string name, IncarnationId successor, LeaderView view)
+    {
+        if (!view.IsEligible)
             return $"{name} cannot lead, because it is loading, stopping or refusing writes, its disk is slow, "
                 + "or its clock is wrong";
-        return LeaderName is null
-            ? "an election is in progress; try again in a moment"
-            : Choose(isSelf ? Self : peer!.Replica);
+        if (LeaderName is null)
+            return "an election is in progress; try again in a moment";
+        return Choose(successor);
     }
 
     private string? Choose(IncarnationId successor)
@@ -149,6 +170,12 @@ public sealed class Leadership
     }
 
     private bool IsCandidate(Peer peer) => peer.Leader.IsEligible && _peers.IsLive(peer);
+
+    private bool DependsOnSelf(Peer peer)
+    {
+        var isTakingOver = peer.Leader.Leader == peer.Replica && !peer.Leader.IsActive;
+        return isTakingOver || peer.Leader.Leader == Self;
+    }
 
     internal MajorityView Among(IReadOnlyList<RegisteredReplica> voters, int size) =>
         MajorityView.Of(_context, _peers, _election, voters, size);

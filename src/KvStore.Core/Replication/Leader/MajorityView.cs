@@ -17,7 +17,7 @@ public readonly record struct MajorityView(int Voters, int Heard, IncarnationId?
         var votes = voters.Where(v => views.ContainsKey(v.Incarnation)).Select(v => views[v.Incarnation]).ToList();
         foreach (var (replica, view) in views)
         {
-            var followers = votes.Count(vote => vote.Leader == replica && vote.Claim == view.Claim);
+            var followers = votes.Count(vote => vote.Names(replica, view.Claim));
             if (view.IsActive && new Voters(size).IsMajority(followers))
                 return new(size, votes.Count, replica);
         }

@@ -48,12 +48,20 @@ internal sealed class MedianTime(ReplicaContext context, Peers peers)
             origins.Add(OriginOf(peer));
         origins.Sort();
         var (earlyMs, lateMs) = (origins[(origins.Count - 1) / 2], origins[origins.Count / 2]);
-        // A replica that has failed still breaks a tie. Without one, the earlier time frees no lock.
-        var isTie = lateMs - earlyMs > ToleranceMs;
-        _medianMs = isTie && _agreedMs is { } agreedMs && Math.Abs(lateMs - agreedMs) <= ToleranceMs ? lateMs : earlyMs;
-        if (!isTie && origins.Count > 1)
+        if (lateMs - earlyMs > ToleranceMs)
+        {
+            _medianMs = BreakTie(earlyMs, lateMs);
+            return;
+        }
+        _medianMs = earlyMs;
+        if (origins.Count > 1)
             _agreedMs = _medianMs;
     }
+
+    // The last agreed median decides, so a replica that has failed since still breaks the tie. Otherwise the earlier
+    // time is the safer one, because it frees no lock too soon.
+    private long BreakTie(long earlyMs, long lateMs) =>
+        _agreedMs is { } agreedMs && Math.Abs(lateMs - agreedMs) <= ToleranceMs ? lateMs : earlyMs;
 
     private long OriginOf(Peer peer) =>
         _origins.TryGetValue(peer.Replica, out var origin) ? Math.Max(origin.BestMs, origin.EarlierMs) : OwnMs;

@@ -20,9 +20,13 @@ internal sealed class RecentWrites(ReplicaContext context, Origins origins, Muta
     {
         if (origins.HoldsBeyond(origin))
             return true;
-        if ((origin, after, origins.AppliedOf(origin)) is var search && search != _searched)
+        var search = (origin, after, origins.AppliedOf(origin));
+        if (search != _searched)
             (_searched, _keys) = (search, KeysWritten(origin, after));
-        return _keys is null || _keys.GetAlternateLookup<ReadOnlySpan<byte>>().Contains(key);
+        // The search could not tell which keys were written, so any may have been.
+        if (_keys is null)
+            return true;
+        return _keys.GetAlternateLookup<ReadOnlySpan<byte>>().Contains(key);
     }
 
     /// <summary>Frees the result of the last search.</summary>
@@ -43,10 +47,11 @@ internal sealed class RecentWrites(ReplicaContext context, Origins origins, Muta
             for (var number = message.First; number <= message.Last; number++)
             {
                 var record = EntryRecord.Read(ref records, origin);
-                if (number > after && record.Kind == RecordKind.Flush)
+                if (number <= after)
+                    continue;
+                if (record.Kind == RecordKind.Flush)
                     return null;
-                if (number > after)
-                    keys.Add(StorageKey.Parse(record.Key).Owner.ToArray());
+                keys.Add(StorageKey.Parse(record.Key).Owner.ToArray());
             }
 
             reached = Math.Max(reached, message.Last);

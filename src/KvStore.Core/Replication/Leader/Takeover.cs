@@ -39,15 +39,20 @@ internal sealed class Takeover(ReplicaContext context, Peers peers, Causality ca
         var awaited = waitedMs < times.GraceMs ? live : live.FindAll(peer => IsWorthWaitingFor(peer, hasMajority));
         ahead = awaited.FindAll(IsAhead);
         var unheard = awaited.FindAll(peer => !_targets.ContainsKey(peer.Replica));
+        // Until the leader timeout, it waits for the awaited peers to follow, and for any that it may not know of.
         if (waitedMs < times.TimeoutMs && (unheard.Count > 0 || MayMissPeers(live)))
             return false;
         // A key that had expired here when its renewal arrived looks absent until a session brings its value.
         if (waitedMs < times.PatienceMs && live.Exists(scheduler.MayFetchMissing))
             return false;
-        return waitedMs >= context.Settings.SilenceMs || (ahead.Count == 0 && !unheard.Exists(MayStillFollow));
+        // Commands must not wait for ever. The missing writes merge when they arrive.
+        if (waitedMs >= context.Settings.SilenceMs)
+            return true;
+        return ahead.Count == 0 && !unheard.Exists(MayStillFollow);
     }
 
-    // It may be leading, or have just stopped. One whose leader is out of reach is on the other side of a partition.
+    // A peer without an outage is awaited, because it may be leading or have just stopped. But one whose leader is out
+    // of reach is on the other side of a partition.
     private bool MayStillFollow(Peer peer)
     {
         if (peer.Health.HasOutage)
@@ -64,18 +69,40 @@ internal sealed class Takeover(ReplicaContext context, Peers peers, Causality ca
     {
         if (peer.Health.Disk is { IsStuck: true })
             return false;
+        // Until the claimant has caught up with a majority, any peer may have writes that it needs.
+        if (!hasMajority)
+            return true;
         var hasFailingLinks = peer.Health.UpMs < context.Times.ProbationMs || MissesVoter(peer);
-        return !hasMajority || !hasFailingLinks;
+        return !hasFailingLinks;
     }
 
-    private bool MissesVoter(Peer peer) => peer.Health.Report is { } report && peers.All.Any(other =>
-        other != peer && other.Health.Answers && peers.Health.Votes(other.Replica)
-        && !report.Voters.Contains(other.Replica));
+    // Whether a peer reports no link to a voter that answers this replica.
+    private bool MissesVoter(Peer peer)
+    {
+        if (peer.Health.Report is not { } report)
+            return false;
+        var voters = peers.All.Where(other => other != peer && peers.Health.Votes(other.Replica));
+        return voters.Any(voter => voter.Health.Answers && !report.Voters.Contains(voter.Replica));
+    }
 
-    // A new member may not have been heard yet. And a proxy that stops looks like a peer that has ended, so only a
-    // majority takes that for death before the timeout.
-    private bool MayMissPeers(List<Peer> live) =>
-        peers.Members.Any(member => member.Value.Reachable && !peers.All.Any(peer => peer.Member == member.Key)
-            && context.ElapsedMs - Math.Max(member.Value.SinceMs, context.ResumedMs) < context.Times.TimeoutMs)
-        || peers.All.Count(p => p.Health.IsSilent && p.Health.SilentMs < context.Times.TimeoutMs) > live.Count;
+    private bool MayMissPeers(List<Peer> live)
+    {
+        if (peers.Members.Any(member => MayStillReport(member.Key, member.Value)))
+            return true;
+        // A proxy that stops looks like a peer that has ended, so only a majority takes that for death before the
+        // timeout.
+        return peers.All.Count(HasJustEnded) > live.Count;
+    }
+
+    // A member gets the leader timeout for its first status, from when it came up or this node resumed after a pause.
+    private bool MayStillReport(string name, OtherMember member)
+    {
+        if (!member.Reachable)
+            return false;
+        if (peers.All.Any(peer => peer.Member == name))
+            return false;
+        return context.ElapsedMs - Math.Max(member.SinceMs, context.ResumedMs) < context.Times.TimeoutMs;
+    }
+
+    private bool HasJustEnded(Peer peer) => peer.Health.IsSilent && peer.Health.SilentMs < context.Times.TimeoutMs;
 }

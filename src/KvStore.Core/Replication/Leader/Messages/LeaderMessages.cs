@@ -11,6 +11,12 @@ public readonly record struct LeaderView(
 {
     /// <summary>Whether it shows a claim of that replica: the replica's own, or one that it follows.</summary>
     public bool IsClaimOf(IncarnationId replica) => Leader == replica && Claim > 0;
+
+    /// <summary>Whether it names that leader, and that one of its claims.</summary>
+    internal bool Names(IncarnationId leader, long claim) => Leader == leader && Claim == claim;
+
+    /// <summary>Whether it names that replica as the candidate, which has not claimed the role yet.</summary>
+    internal bool Awaits(IncarnationId candidate) => Names(candidate, claim: 0);
 }
 
 /// <summary>
