@@ -21,40 +21,39 @@ internal sealed class OriginCloser(ReplicaContext context, Registrations registr
     private long _unreported;
 
     /// <summary>
-    /// Origins that are gone, and of which this replica has not found yet that all there is of them is here: collection
-    /// waits for them.
+    /// The origins that are gone, and of which this replica may still lack mutations. Collection waits for them.
     /// </summary>
     public IReadOnlyCollection<IncarnationId> Open =>
-        [.. origins.Others
-            .Where(
-                o => !o.Value.IsClosed && registrations.IsGone(o.Key) && (o.Value.Applied > 0 || o.Value.HoldsBeyond))
-            .Select(static o => o.Key)];
+        [.. origins.Others.Where(o => AwaitsClosing(o.Key, o.Value)).Select(static o => o.Key)];
 
     /// <summary>
-    /// Origins that are not there to be asked, and of which this replica holds what its number does not say, until all
-    /// of them are known to.
+    /// The origins that cannot be asked, and of which this replica has mutations beyond a gap. Its numbers do not show
+    /// those, so it reports each such origin until the watermark has closed it.
     /// </summary>
     public IncarnationId[] HeldBeyond =>
         [.. origins.Others
-            .Where(o => o.Value.HoldsBeyond && MayBeOpen(o.Key) && !context.Watermark.Collected[o.Key].IsClosed)
+            .Where(o => o.Value.HoldsBeyond && MayBeOpen(o.Key))
             .Select(static o => o.Key)
             .Union(context.Stage.Salvage?.Origins.Where(registrations.IsGone) ?? [])];
 
     /// <summary>
-    /// Closes every origin that is gone where all there is of it is held here; else asks the replicas that may hold
-    /// more.
+    /// Closes every origin that is gone and of which this replica has all mutations. For the other origins that are
+    /// gone, it asks the replicas that may have more.
     /// </summary>
-    /// <param name="donor">The replica with which a session is under way; 0 for none.</param>
+    /// <param name="donor">The replica with which a session is running; 0 for none.</param>
     /// <param name="isUrgent">True to use even a brief agreement on the registry, because memory is short.</param>
     public void CloseGone(IncarnationId donor, bool isUrgent)
     {
-        if (!context.Stage.IsServing || (context.ElapsedMs < _nextMs && !isUrgent))
+        if (!context.Stage.IsServing)
+            return;
+        if (context.ElapsedMs < _nextMs && !isUrgent)
             return;
         _nextMs = context.ElapsedMs + IntervalMs;
         var mine = origins.Vector();
-        // What another replica has collected is no longer there to be asked about.
-        if (registrations.AgreedReports(orRelayed: true) is not { } reports
-            || !reports.TrueForAll(r => mine.CoversCollected(r.Status.Collected)))
+        if (registrations.AgreedReports(orRelayed: true) is not { } reports)
+            return;
+        // This replica lacks mutations that another has already collected, and can no longer ask for them.
+        if (!reports.TrueForAll(r => mine.CoversCollected(r.Status.Collected)))
             return;
         DropUnreportedCommits(reports);
         var closed = new List<KeyValuePair<IncarnationId, OriginMark>>();
@@ -64,7 +63,7 @@ internal sealed class OriginCloser(ReplicaContext context, Registrations registr
                 continue;
             if (IsUnwritten(origin, reports))
             {
-                // What was said to exist of it is nowhere.
+                // Mutations of it may have been announced, but no replica has one.
                 origins.Remove(origin);
                 continue;
             }
@@ -79,8 +78,8 @@ internal sealed class OriginCloser(ReplicaContext context, Registrations registr
     }
 
     /// <summary>
-    /// A peer has begun to say that it holds something beyond a gap, of an origin that is not there to be asked: no
-    /// number tells of it, and a session brings it.
+    /// Schedules a session if a peer newly reports mutations beyond a gap of an origin that cannot be asked. No number
+    /// names them, so only a session can fetch them.
     /// </summary>
     public void ScheduleSyncBeyondGaps(Peer peer, ReplicaStatus status, ReplicaStatus? before)
     {
@@ -102,13 +101,26 @@ internal sealed class OriginCloser(ReplicaContext context, Registrations registr
     }
 
     /// <summary>
-    /// Whether an origin is gone and no replica holds anything of it: many a process comes and goes without a write.
+    /// Whether an origin is gone and no replica has a mutation of it. Many processes come and go without a write.
     /// </summary>
-    public bool IsUnwritten(IncarnationId origin, List<ReplicaReport> reports) =>
-        registrations.IsGone(origin)
-        && origins.AppliedOf(origin) == 0
-        && !origins.HoldsBeyond(origin)
-        && reports.TrueForAll(r => r.Status.Applied[origin].Number == 0 && !r.Status.Open.Contains(origin));
+    public bool IsUnwritten(IncarnationId origin, List<ReplicaReport> reports)
+    {
+        // A current origin may still write.
+        if (!registrations.IsGone(origin))
+            return false;
+        var isStoredHere = origins.AppliedOf(origin) != 0 || origins.HoldsBeyond(origin);
+        if (isStoredHere)
+            return false;
+        return reports.TrueForAll(r => r.Status.Applied[origin].Number == 0 && !r.Status.Open.Contains(origin));
+    }
+
+    private bool AwaitsClosing(IncarnationId origin, OriginProgress progress)
+    {
+        if (progress.IsClosed)
+            return false;
+        var hasMutations = progress.Applied > 0 || progress.HoldsBeyond;
+        return hasMutations && registrations.IsGone(origin);
+    }
 
     // A position from across a fork names commits that this history lacks, and their origin is never closed.
     private void DropUnreportedCommits(List<ReplicaReport> reports)
@@ -116,8 +128,10 @@ internal sealed class OriginCloser(ReplicaContext context, Registrations registr
         var origin = registrations.CommitOrigin;
         var before = _unreported;
         _unreported = 0;
-        if (origins.Find(origin) is not { HasGap: true } commits
-            || reports.Exists(r => r.Status.Applied[origin].Number > commits.Applied))
+        if (origins.Find(origin) is not { HasGap: true } commits)
+            return;
+        // A replica that has more commits can still fill the gap.
+        if (reports.Exists(r => r.Status.Applied[origin].Number > commits.Applied))
             return;
         _unreported = commits.Known;
         if (_unreported == before)
@@ -129,22 +143,33 @@ internal sealed class OriginCloser(ReplicaContext context, Registrations registr
         var holdsAll = true;
         foreach (var (status, _) in reports)
         {
-            if (status.Applied[origin].Number <= origins.AppliedOf(origin) && !status.Open.Contains(origin))
+            var hasMore = status.Applied[origin].Number > origins.AppliedOf(origin);
+            var hasBeyondGap = status.Open.Contains(origin);
+            if (!hasMore && !hasBeyondGap)
                 continue;
+            // A whole session under this registry has fetched all that the peer has.
             var peer = peers.Find(status.Replica);
             if (peer?.Sync.GatheredUnder == registrations.Registry.Hash)
                 continue;
             holdsAll = false;
-            // What has numbers is asked for by number.
-            if (peer is not null && status.Open.Contains(origin) && donor != status.Replica)
-                peer.Sync.Schedule(SyncSessionReason.Returned);
+            // Other mutations are requested by their numbers, so only those beyond a gap need a session.
+            if (hasBeyondGap && donor != status.Replica)
+                peer?.Sync.Schedule(SyncSessionReason.Returned);
         }
         return holdsAll;
     }
 
-    /// <summary>Whether an origin is not there to be asked for what is missing of it.</summary>
-    private bool MayBeOpen(IncarnationId origin) =>
-        registrations.IsGone(origin)
-        || (origin != context.Identity.Incarnation && origin != registrations.CommitOrigin
-            && !(peers.Find(origin) is { } peer && peer.IsReachable));
+    /// <summary>Whether a gap of an origin may stay open, because the origin cannot be asked to fill it.</summary>
+    private bool MayBeOpen(IncarnationId origin)
+    {
+        // All replicas have closed it, so none of them lacks anything.
+        if (context.Watermark.Collected[origin].IsClosed)
+            return false;
+        if (registrations.IsGone(origin))
+            return true;
+        // Neither of these is a peer that could be away.
+        if (origin == context.Identity.Incarnation || origin == registrations.CommitOrigin)
+            return false;
+        return peers.Find(origin) is not { IsReachable: true };
+    }
 }

@@ -87,9 +87,11 @@ internal sealed class TombstoneCollector(
     /// <summary>The expiries that the last step of the walk could have collected without its limit.</summary>
     public ExpiryBound Collectable { get; private set; }
 
-    private long IntervalMs => contents.TombstoneBudget.IsPressing ? PressingIntervalMs : UsualIntervalMs;
+    private (long IntervalMs, int BucketsPerTick) Pace => contents.TombstoneBudget.IsPressing
+        ? (PressingIntervalMs, PressingBucketsPerTick)
+        : (UsualIntervalMs, BucketsPerTick);
 
-    /// <summary>Draws the watermark anew where that is due, and walks on over the keyspace.</summary>
+    /// <summary>Computes the watermark again if that is due, and continues the walk over the keyspace.</summary>
     public void Collect(ExpiryBound limit)
     {
         contents.Keyspace.Collected.Tick(context.ElapsedMs);
@@ -103,7 +105,7 @@ internal sealed class TombstoneCollector(
         // A replica that was forgotten for these tombstones may register again within the interval.
         if (context.ElapsedMs >= _nextWatermarkMs || contents.TombstoneBudget.IsSpent)
         {
-            _nextWatermarkMs = context.ElapsedMs + IntervalMs;
+            _nextWatermarkMs = context.ElapsedMs + Pace.IntervalMs;
             ComputeWatermark();
         }
         var isWalkDue = RaiseWalkClock();
@@ -112,9 +114,8 @@ internal sealed class TombstoneCollector(
         {
             Collectable = contents.Expiry.Final.Collectable;
             var (timeMs, clock) = Collectable.Within(limit);
-            var buckets = contents.TombstoneBudget.IsPressing ? PressingBucketsPerTick : BucketsPerTick;
             _walkCursor = contents.Keyspace.Collect(
-                _walkCursor, buckets, _walkClock, timeMs, ref collected, clock);
+                _walkCursor, Pace.BucketsPerTick, _walkClock, timeMs, ref collected, clock);
         }
         context.Counters.Collected += collected;
     }
@@ -136,11 +137,11 @@ internal sealed class TombstoneCollector(
     /// <returns>False if a serving peer shows such a loss.</returns>
     public bool TryAdopt(ReplicaStatus status)
     {
-        // What is still being read from disk is neither behind nor covered.
-        if (!context.Stage.IsComplete
-            || context.Stage.IsRecovering
-            || !peers.Registrations.IsRegistered
-            || !peers.Registrations.IsAgreed(status.Replica))
+        // A keyspace that is still loading cannot be compared with a watermark yet.
+        if (!context.Stage.IsComplete || context.Stage.IsRecovering)
+            return true;
+        // The watermark speaks for this replica only if the peer's registry is the same, and lists this replica.
+        if (!peers.Registrations.IsRegistered || !peers.Registrations.IsAgreed(status.Replica))
             return true;
         if (!origins.Vector().CoversCollected(status.Collected))
             return !status.Ready;
@@ -177,7 +178,7 @@ internal sealed class TombstoneCollector(
     {
         if (context.Watermark.Clock == 0 || context.ElapsedMs < _nextWalkMs)
             return false;
-        _nextWalkMs = context.ElapsedMs + IntervalMs;
+        _nextWalkMs = context.ElapsedMs + Pace.IntervalMs;
         // What the snapshot under way names as collected may go: the log is replayed from before that, and an old value
         // in it that had lost to a tombstone would find nothing in its way.
         _walkClock = Math.Min(context.Watermark.Clock, context.Watermark.SnapshotClock);
@@ -204,17 +205,22 @@ internal sealed class TombstoneCollector(
             if (origin == peers.Registrations.CommitOrigin)
                 continue;
             var mark = common[origin];
-            if (mark.IsClosed || !Closer.IsUnwritten(origin, reports))
-                least = Math.Min(least, mark.Clock);
-            hasOpenOrigin |=
-                !mark.IsClosed && !peers.Registry.IsCurrent(origin) && !Closer.IsUnwritten(origin, reports);
+            // An origin that went without a write would otherwise hold the watermark back for ever.
+            if (!mark.IsClosed && Closer.IsUnwritten(origin, reports))
+                continue;
+            least = Math.Min(least, mark.Clock);
+            hasOpenOrigin |= !mark.IsClosed && !peers.Registry.IsCurrent(origin);
         }
         if (least != OriginMark.ClosedClock && least > context.Watermark.Clock)
             context.Watermark.Adopt(common, least);
-        // A snapshot may have copied a member while it was live, and must still find its expiry entry.
-        if (!hasOpenOrigin && context.Watermark.SnapshotClock == OriginMark.ClosedClock)
-            contents.Expiry.Final.Advance(
-                reports, tail.AwaitWrites().Of(reports), Math.Min(least, context.Watermark.Clock));
+        // An origin that is gone but not closed may have left a renewal that this replica lacks.
+        if (hasOpenOrigin)
+            return;
+        // A running snapshot may have copied a member while it was live, and must still find its expiry entry.
+        if (context.Watermark.SnapshotClock != OriginMark.ClosedClock)
+            return;
+        contents.Expiry.Final.Advance(
+            reports, tail.AwaitWrites().Of(reports), Math.Min(least, context.Watermark.Clock));
     }
 
     // An entry is stamped above its leader's own mark. So the marks of the replicas bound the future entries, and only
