@@ -67,10 +67,9 @@ internal sealed class Peers(ReplicaContext context)
     {
         if (entry.Forgotten)
             return ReplicaState.Forgotten;
-        var isSelf = entry.ReplicaId == context.Identity.ReplicaId && entry.Incarnation == context.Identity.Incarnation;
-        return isSelf || (Find(entry.Incarnation) is { } peer && peer.IsReachable)
-            ? ReplicaState.Live
-            : ReplicaState.Away;
+        if (entry.ReplicaId == context.Identity.ReplicaId && entry.Incarnation == context.Identity.Incarnation)
+            return ReplicaState.Live;
+        return Find(entry.Incarnation) is { IsReachable: true } ? ReplicaState.Live : ReplicaState.Away;
     }
 
     /// <summary>The cluster has a member, this process or another, that is up and reachable.</summary>

@@ -64,11 +64,15 @@ internal sealed class Registrations(ReplicaContext context)
     /// Whether a replica is registered and has said that it knows the same registry: from then on it takes nothing of
     /// an origin that is gone by it but from the registered.
     /// </summary>
-    public bool IsAgreed(IncarnationId replica) =>
-        Registry.FindCurrent(replica) is { } entry
-        && _reports.TryGetValue(entry.ReplicaId, out var report)
-        && report.Status.Replica == replica
-        && report.Status.Registry == Registry.Hash;
+    public bool IsAgreed(IncarnationId replica)
+    {
+        if (Registry.FindCurrent(replica) is not { } entry)
+            return false;
+        if (ReportOf(entry.ReplicaId) is not { } report)
+            return false;
+        // The report may still be one of the store's previous process.
+        return report.Status.Replica == replica && IsUnderSameRegistry(report);
+    }
 
     /// <summary>
     /// What the other registered replicas said last, knowing the same registry as this one; null where one has not, or
@@ -84,8 +88,7 @@ internal sealed class Registrations(ReplicaContext context)
         {
             if (entry.ReplicaId == context.Identity.ReplicaId)
                 continue;
-            if (orRelayed && _relayed.TryGetValue(entry.ReplicaId, out var relayed)
-                && relayed.Status.Registry == Registry.Hash)
+            if (orRelayed && _relayed.TryGetValue(entry.ReplicaId, out var relayed) && IsUnderSameRegistry(relayed))
             {
                 all.Add(relayed);
                 continue;
@@ -108,9 +111,9 @@ internal sealed class Registrations(ReplicaContext context)
     {
         foreach (var (store, report) in _reports)
         {
-            if (store != context.Identity.ReplicaId
-                && report.Status.Registry == Registry.Hash
-                && report.Status.Applied[origin].Number >= number)
+            if (store == context.Identity.ReplicaId)
+                continue;
+            if (IsUnderSameRegistry(report) && report.Status.Applied[origin].Number >= number)
                 return true;
         }
         return false;
@@ -190,6 +193,8 @@ internal sealed class Registrations(ReplicaContext context)
         if (IsAgreed(relayed.Replica) && Registry.FindCurrent(status.Replica)?.ReplicaId == status.ReplicaId)
             _relayed[status.ReplicaId] = new ReplicaReport(status, context.ElapsedMs);
     }
+
+    private bool IsUnderSameRegistry(ReplicaReport report) => report.Status.Registry == Registry.Hash;
 
     private void NoteForgottenByVote(ReplicaRegistry next)
     {

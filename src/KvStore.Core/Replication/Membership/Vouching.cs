@@ -9,9 +9,10 @@ internal sealed class Vouching(ReplicaContext context, Registrations registratio
     /// </summary>
     public void MergeDecided(ReplicaRegistry decided)
     {
-        if (!context.Stage.IsComplete
-            || !registrations.IsRegistered
-            || context.Registry.DivergesFrom(decided.Generation))
+        if (!context.Stage.IsComplete || !registrations.IsRegistered)
+            return;
+        // The registries of two generations never merge.
+        if (context.Registry.DivergesFrom(decided.Generation))
             return;
         var merged = context.Registry.Merge(decided);
         if (!IsOutdated(merged) && merged.IsCurrent(context.Identity.Incarnation))
@@ -47,16 +48,33 @@ internal sealed class Vouching(ReplicaContext context, Registrations registratio
     {
         for (var steps = 0; steps <= merged.Entries.Count; steps++)
         {
-            if (context.Registry.Find(entry.ReplicaId) is { } known
-                && (known.Forgotten || known.Complete || known.Donor == entry.Donor))
+            if (FindKnown(entry) is { } known)
                 return known;
-            // A generation has one founder. A second has loaded nothing of it, and no replica gives way to that.
-            if (entry.Donor == ReplicaId.None && merged.NamesDonors && context.Stage.IsComplete)
+            if (IsSecondFounder(entry, merged))
                 return entry with { Forgotten = true };
             if (merged.Find(entry.Donor) is not { } donor)
                 return null;
             entry = donor;
         }
         return null;
+    }
+
+    /// <summary>This replica's own entry of the same store; null if there is none, or it has another donor.</summary>
+    private RegisteredReplica? FindKnown(RegisteredReplica entry) => context.Registry.Find(entry.ReplicaId) switch
+    {
+        { Forgotten: true } known => known,
+        { Complete: true } known => known,
+        // A replica that was still loading may have started again from another donor, which must be checked too.
+        { } known when known.Donor == entry.Donor => known,
+        _ => null,
+    };
+
+    // A generation has one founder. A second has loaded none of its data, so no replica discards its own for it.
+    private bool IsSecondFounder(RegisteredReplica unknown, ReplicaRegistry merged)
+    {
+        // In a registry that grew from the first format, any entry may lack a donor.
+        if (!merged.NamesDonors)
+            return false;
+        return unknown.Donor == ReplicaId.None && context.Stage.IsComplete;
     }
 }

@@ -17,19 +17,26 @@ internal sealed class WriteGuard(ReplicaContext context, Registrations registrat
     /// <summary>Refuses writes from now until the process ends.</summary>
     public void Close(string reason) => _closed = reason;
 
-    public void Check() => Refusal =
-        DisputeRefusal() ?? DuplicateRefusal() ?? RegistrationRefusal() ?? ClockRefusal() ?? LimitsRefusal();
+    public void Check() => Refusal = FindRefusal();
 
-    private string? DisputeRefusal() => context.Stage.IsDisputed
-        ? "This node's data has diverged from the other nodes'. Run 'kv doctor', and choose a side with 'kv keep'."
-        : null;
+    private string? FindRefusal()
+    {
+        if (context.Stage.IsDisputed)
+            return "This node's data has diverged from the other nodes'. "
+                + "Run 'kv doctor', and choose a side with 'kv keep'.";
+        if (peers.Duplicate is { } duplicate)
+            return DuplicateRefusal(duplicate);
+        return RegistrationRefusal() ?? ClockRefusal() ?? LimitsRefusal();
+    }
 
-    private string? DuplicateRefusal() => peers.Duplicate is not { } duplicate ? null
-        : duplicate.ReplicaId == context.Identity.ReplicaId
-            ? $"This node and {duplicate.Member} use copies of the same data folder. "
-                + "Stop one of them, and move its folder aside once the other serves: it may have writes of its own."
-            : $"This node and {duplicate.Member} are both named '{context.Identity.Name}'. "
-                + "Give each a unique kv.node.name.";
+    private string DuplicateRefusal(Peer duplicate)
+    {
+        if (duplicate.ReplicaId == context.Identity.ReplicaId)
+            return $"This node and {duplicate.Member} use copies of the same data folder. "
+                + "Stop one of them, and move its folder aside once the other serves: it may have writes of its own.";
+        return $"This node and {duplicate.Member} are both named '{context.Identity.Name}'. "
+            + "Give each a unique kv.node.name.";
+    }
 
     private string? RegistrationRefusal()
     {
@@ -45,17 +52,19 @@ internal sealed class WriteGuard(ReplicaContext context, Registrations registrat
     {
         var bound = context.Settings.MaxDriftMs;
         var witnesses = peers.All.Where(p => p.ClockMs != 0 && p.IsHeard).ToList();
+        if (witnesses.Count < MinWitnesses)
+            return null;
         var against = witnesses.Count(p => Math.Abs(p.AheadMs) > bound);
-        return witnesses.Count >= MinWitnesses && against * 2 > witnesses.Count
-            ? $"This node's clock is more than {bound} ms off from {against} of {witnesses.Count} peers. "
-                + "Correct the clock to resume writes."
-            : null;
+        if (against * 2 <= witnesses.Count)
+            return null;
+        return $"This node's clock is more than {bound} ms off from {against} of {witnesses.Count} peers. "
+            + "Correct the clock to resume writes.";
     }
 
     /// <summary>
-    /// Of the nodes that serve, those accept writes whose limits most of them have; of as many, those with the process
-    /// that started first. All nodes rank by the same numbers, so that in a rolling change, as at any time, some
-    /// accept. One that loads accepts nothing yet, and so stands for nothing.
+    /// Only the nodes with the most common limits accept writes; in a tie, those with the process that started first.
+    /// All nodes rank by the same numbers, so some always accept, even during a rolling change. A node that is loading
+    /// accepts no writes yet, and so does not count.
     /// </summary>
     private string? LimitsRefusal()
     {
@@ -72,8 +81,9 @@ internal sealed class WriteGuard(ReplicaContext context, Registrations registrat
             .ThenBy(static n => n.Replica)
             .GroupBy(static n => n.Limits.Compared)
             .MaxBy(static g => g.Count())!;
-        if (prevailing.Key == mine.Compared
-            || mine.FirstDifference(prevailing.First().Limits) is not var (setting, here, there))
+        if (prevailing.Key == mine.Compared)
+            return null;
+        if (mine.FirstDifference(prevailing.First().Limits) is not var (setting, here, there))
             return null;
         var more = prevailing.Count() > 1 ? $" and {prevailing.Count() - 1} more" : "";
         return $"{setting} is {here} on this node but {there} on '{prevailing.First().Name}'{more}. "

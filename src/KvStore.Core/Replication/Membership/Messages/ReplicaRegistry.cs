@@ -1,4 +1,3 @@
-using KvStore.Core.Binary;
 using KvStore.Core.Memory;
 using KvStore.Core.Versioning;
 
@@ -7,25 +6,9 @@ namespace KvStore.Core.Replication.Messages;
 /// <summary>
 /// Who may hold data: the replicas that deletions must have reached before they are forgotten about. A two-phase set
 /// that only grows: the same whatever the order in which changes arrive, never shrunk by silence, and what was
-/// forgotten stays so. Immutable. Its bytes:
-/// <code>
-///   version     1   7
-///   generation  8   little-endian like all below
-///   founded     8   Unix milliseconds
-///   floor      10   voters 2, version 8
-///   count       2
-/// entry store 8, incarnation id 8, clock 8, donor 8, flags 1 (1 durable, 2 forgotten, 4 complete, 8 keeps its vote),
-/// vote changes 2, name 1 + UTF-8, cutoff 16, first identity 8; ordered by store
-/// </code>
-/// Version 6 has no floor, and is written until one is stored.
-/// Version 5 has neither flag 8 nor first identities, and is written while no entry needs them.
-/// Version 4 has no cutoffs, and is written while no entry has one.
-/// Version 3 has no founding time, and is written for a generation that was founded without one.
-/// Version 2 has no vote changes: every replica that has loaded votes, and no other. It is written where that is so,
-/// for peers of before. Version 1, which older folders hold, has neither generation nor donors: all of those count as
-/// one generation, 1, and its entries as complete.
+/// forgotten stays so. Immutable. ReplicaRegistry.Format.cs describes its bytes.
 /// </summary>
-public sealed class ReplicaRegistry
+public sealed partial class ReplicaRegistry
 {
     /// <summary>
     /// More replicas than a cluster of full copies has: no further one registers. Of the forgotten ones the newest are
@@ -33,20 +16,7 @@ public sealed class ReplicaRegistry
     /// </summary>
     public const int MaxEntries = 1024;
 
-    private const byte FormatVersion = 7;
-    private const byte VersionWithoutFloor = 6;
-    private const byte VersionWithoutReservedVotes = 5;
-    private const byte VersionWithoutCutoffs = 4;
-    private const byte VersionWithoutFoundingTime = 3;
-    private const byte VersionWithoutVotes = 2;
-    private const byte VersionWithoutGeneration = 1;
     private const ulong GenerationWithoutDonors = 1;
-    private const byte DurableFlag = 1;
-    private const byte ForgottenFlag = 2;
-    private const byte CompleteFlag = 4;
-    private const byte KeepsVoteFlag = 8;
-    private const int HeadBytes = 19;
-    private const int SmallestEntryBytes = 26;
     private const ulong HashSeed = 0x5851f42d4c957f2d;
 
     /// <summary>Knows no replica.</summary>
@@ -104,16 +74,7 @@ public sealed class ReplicaRegistry
     /// <inheritdoc cref="VoteHolders.Of"/>
     internal IReadOnlyList<RegisteredReplica> EverVoted => field ??= VoteHolders.Of(_entries);
 
-    /// <summary>The first protocol version that can read it.</summary>
-    internal byte? SinceProtocol => _bytes[0] switch
-    {
-        FormatVersion => ProtocolVersion.PeerHealth,
-        VersionWithoutFloor => ProtocolVersion.LastingFaults,
-        VersionWithoutReservedVotes => ProtocolVersion.AutomaticForgetting,
-        _ => null,
-    };
-
-    /// <summary>The bytes, as above.</summary>
+    /// <summary>Its encoded form, as it is logged and sent.</summary>
     public ReadOnlyMemory<byte> Bytes => _bytes;
 
     /// <summary>The entry of a store, forgotten or not; null where it is unknown.</summary>
@@ -191,61 +152,6 @@ public sealed class ReplicaRegistry
                 Floor,
                 _entries.Select(static e => e.Clock < HybridClock.Limit ? e : e with { Clock = 0 }));
 
-    /// <summary>Reads the bytes of a registry.</summary>
-    /// <exception cref="FormatException">They are none.</exception>
-    public static ReplicaRegistry Decode(ReadOnlyMemory<byte> bytes)
-    {
-        var from = new ByteReader(bytes, "registry of replicas");
-        var version = from.Byte();
-        if (version is < VersionWithoutGeneration or > FormatVersion)
-            throw from.Malformed($"version {version}");
-        var generation = version > VersionWithoutGeneration ? from.UInt64() : GenerationWithoutDonors;
-        var foundedMs = version > VersionWithoutFoundingTime ? from.Number() : 0;
-        var floor = version > VersionWithoutFloor ? new VoterFloor(from.UInt16(), from.Number()) : default;
-        if (version > VersionWithoutFloor && floor.Voters is 0 or > MaxEntries)
-            throw from.Malformed($"a floor of {floor.Voters} voters");
-        var entries = new RegisteredReplica[from.ShortCount(SmallestEntryBytes)];
-        for (var i = 0; i < entries.Length; i++)
-        {
-            entries[i] = ReadEntry(ref from, version);
-            if (i > 0 && entries[i].ReplicaId <= entries[i - 1].ReplicaId)
-                throw from.Malformed("entries out of order");
-        }
-        from.End();
-        return new ReplicaRegistry(generation, foundedMs, floor, entries);
-    }
-
-    private static RegisteredReplica ReadEntry(ref ByteReader from, byte version)
-    {
-        var hasGeneration = version > VersionWithoutGeneration;
-        var (replica, incarnation, clock) = (new ReplicaId(from.UInt64()), from.Incarnation(), from.UInt64());
-        var donor = new ReplicaId(hasGeneration ? from.UInt64() : 0);
-        var flags = from.Byte() | (hasGeneration ? 0 : CompleteFlag);
-        var mayKeepVote = version > VersionWithoutReservedVotes && (flags & ForgottenFlag) != 0;
-        if (flags > (DurableFlag | ForgottenFlag | CompleteFlag | (mayKeepVote ? KeepsVoteFlag : 0))
-            || replica == ReplicaId.None
-            || incarnation == IncarnationId.None)
-        {
-            throw from.Malformed("an entry that names no replica");
-        }
-        var voteChanges = version > VersionWithoutVotes ? from.UInt16() : (flags & CompleteFlag) != 0 ? 1 : 0;
-        return new RegisteredReplica(
-            replica,
-            from.ShortText(),
-            incarnation,
-            clock,
-            donor,
-            Durable: (flags & DurableFlag) != 0,
-            Complete: (flags & CompleteFlag) != 0,
-            Forgotten: (flags & ForgottenFlag) != 0)
-        {
-            VoteChanges = voteChanges,
-            Cutoff = version > VersionWithoutCutoffs ? new(from.UInt64(), from.Incarnation()) : default,
-            FirstId = version > VersionWithoutReservedVotes ? new(from.UInt64()) : default,
-            KeepsVote = (flags & KeepsVoteFlag) != 0,
-        };
-    }
-
     private ReplicaRegistry Merge(ulong generation, long foundedMs, IReadOnlyList<RegisteredReplica> others)
     {
         var byReplica = new Dictionary<ReplicaId, RegisteredReplica>(_byReplica);
@@ -258,15 +164,26 @@ public sealed class ReplicaRegistry
         return merged.Hash == Hash ? this : merged;
     }
 
-    private static RegisteredReplica Later(RegisteredReplica one, RegisteredReplica other) =>
-        (RegisteredReplica.ByAge.Compare(one, other) < 0 ? other : one) with
+    private static RegisteredReplica Later(RegisteredReplica one, RegisteredReplica other)
+    {
+        var later = RegisteredReplica.ByAge.Compare(one, other) < 0 ? other : one;
+        return later with
         {
             Forgotten = one.Forgotten || other.Forgotten,
             Cutoff = one.Cutoff > other.Cutoff ? one.Cutoff : other.Cutoff,
             VoteChanges = Math.Max(one.VoteChanges, other.VoteChanges),
-            KeepsVote = (one.KeepsVote || other.KeepsVote) && !one.IsGone && !other.IsGone,
+            KeepsVote = KeepsVoteAfterMerge(one, other),
             FirstId = one.FirstId > other.FirstId ? one.FirstId : other.FirstId,
         };
+    }
+
+    private static bool KeepsVoteAfterMerge(RegisteredReplica one, RegisteredReplica other)
+    {
+        // A vote that was forgotten together with its replica is never reserved again.
+        if (one.IsGone || other.IsGone)
+            return false;
+        return one.KeepsVote || other.KeepsVote;
+    }
 
     // A current entry is never dropped: where two sides let in the last ones at the same time, there are a few more.
     private static IEnumerable<RegisteredReplica> Bound(List<RegisteredReplica> entries)
@@ -276,47 +193,6 @@ public sealed class ReplicaRegistry
             .OrderBy(static e => e.Forgotten)
             .ThenByDescending(static e => e, RegisteredReplica.ByAge)
             .Take(Math.Max(current, MaxEntries));
-    }
-
-    private byte[] Encode()
-    {
-        var to = new ByteWriter(HeadBytes + _entries.Sum(static e => SmallestEntryBytes + 10 + e.Name.Length));
-        var version = Floor.Voters > 0 ? FormatVersion
-            : Array.Exists(_entries, static e => e.KeepsVote || e.FirstId != ReplicaId.None) ? VersionWithoutFloor
-            : Array.Exists(_entries, static e => e.IsForgottenByVote) ? VersionWithoutReservedVotes
-            : FoundedMs != 0 ? VersionWithoutCutoffs
-            : Array.Exists(_entries, static e => e.VoteChanges != (e.Complete ? 1 : 0)) ? VersionWithoutFoundingTime
-            : VersionWithoutVotes;
-        to.Byte(version);
-        to.UInt64(Generation);
-        if (version > VersionWithoutFoundingTime)
-            to.Int64(FoundedMs);
-        if (version > VersionWithoutFloor)
-        {
-            to.UInt16(Floor.Voters);
-            to.Int64(Floor.Version);
-        }
-        to.UInt16(_entries.Length);
-        foreach (var entry in _entries)
-        {
-            to.UInt64(entry.ReplicaId.Value);
-            to.Incarnation(entry.Incarnation);
-            to.UInt64(entry.Clock);
-            to.UInt64(entry.Donor.Value);
-            to.Byte(
-                (byte)((entry.Durable ? DurableFlag : 0)
-                    | (entry.Forgotten ? ForgottenFlag : 0)
-                    | (entry.KeepsVote ? KeepsVoteFlag : 0)
-                    | (entry.Complete ? CompleteFlag : 0)));
-            if (version > VersionWithoutVotes)
-                to.UInt16(entry.VoteChanges);
-            to.ShortText(entry.Name);
-            if (version > VersionWithoutCutoffs)
-                to.Version(entry.Cutoff);
-            if (version > VersionWithoutReservedVotes)
-                to.UInt64(entry.FirstId.Value);
-        }
-        return to.ToArray();
     }
 }
 
