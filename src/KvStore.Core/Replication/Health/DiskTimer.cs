@@ -68,6 +68,9 @@ internal sealed class DiskTimer(ReplicaContext context)
     /// <summary>The total of the slow syncs and writes since the last quick sync, or an overdue read.</summary>
     public long SlowForMs => Math.Max(SlowSyncsMs, OverdueReadMs);
 
+    /// <summary>True while the next or the last sync is slow, or a read is overdue.</summary>
+    public bool IsSlowNow => Math.Max(PendingMs, LastMs) >= SlowMs || OverdueReadMs > 0;
+
     private long SlowSyncsMs => _slowRunMs + (PendingMs >= SlowMs ? Math.Max(PendingMs, _blockedTotalMs) : 0);
 
     private long NowMs => context.RunningMs;
@@ -81,18 +84,22 @@ internal sealed class DiskTimer(ReplicaContext context)
         _blockedTotalMs += reading.BlockedTotalMs;
         var hasSynced = reading.Syncs != _syncs;
         if (hasSynced)
-        {
-            LastMs = PendingMs;
-            if (LastMs >= SlowMs)
-                _lastSlow = (LastMs, NowMs + context.Times.TimeoutMs);
-            _slowRunMs = LastMs >= SlowMs ? SlowSyncsMs : 0;
-            (_syncs, SyncedAtMs, _dueMs, _blockedMs, _blockedTotalMs) = (reading.Syncs, NowMs, null, 0, 0);
-        }
+            OnSynced(reading.Syncs);
         OverdueReadMs = reading.OverdueReadMs;
         if (OverdueReadMs > 0)
             _lastSlow = (OverdueReadMs, NowMs + context.Times.TimeoutMs);
         if (reading.IsSyncing)
             _dueMs ??= NowMs + (reading.UnsyncedBytes / DiskReading.BytesPerMs);
         return hasSynced;
+    }
+
+    private void OnSynced(long syncs)
+    {
+        LastMs = PendingMs;
+        if (LastMs >= SlowMs)
+            (_lastSlow, _slowRunMs) = ((LastMs, NowMs + context.Times.TimeoutMs), SlowSyncsMs);
+        else
+            _slowRunMs = 0;
+        (_syncs, SyncedAtMs, _dueMs, _blockedMs, _blockedTotalMs) = (syncs, NowMs, null, 0, 0);
     }
 }

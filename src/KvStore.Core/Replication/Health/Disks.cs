@@ -48,18 +48,21 @@ public sealed class Disks
     public bool IsHung => IsOverdue && _timer.PendingMs >= _context.Settings.ForwardTimeoutMs;
 
     /// <summary>The time to add to a round's timeout, because most disks are slow and yet make progress.</summary>
-    public long PatienceMs =>
-        Own.Condition == DiskCondition.Slow && _timer.LastMs >= DiskTimer.SlowMs ? SyncsPerRequest * _timer.LastMs
-        : 2 * SlowPeers.Count(static disk => !disk.IsStuck) > _peers.Count()
-            ? SyncsPerRequest * SlowPeers.Min(static disk => disk.DelayMs)
-            : 0;
+    public long PatienceMs => SyncsPerRequest * SlowSyncMs();
 
     /// <summary>The disks of this group that are at fault or have been slow for a while, by node name.</summary>
-    public IEnumerable<(string Node, DiskReport Report)> Problems => _peers
-        .Where(static peer => peer.Disk is { IsFault: true } or { IsStuck: true })
-        .Select(static peer => (Node: peer.Name, Report: peer.Disk!))
-        .Concat(Own.IsFault || _timer.SlowForMs >= TimeoutMs ? [(Node: _context.Identity.Name, Report: Own)] : [])
-        .OrderBy(static disk => disk.Node, StringComparer.Ordinal);
+    public IEnumerable<(string Node, DiskReport Report)> Problems
+    {
+        get
+        {
+            var problems = _peers
+                .Where(static peer => peer.Disk is { IsFault: true } or { IsStuck: true })
+                .Select(static peer => (Node: peer.Name, Report: peer.Disk!));
+            if (Own.IsFault || HasBeenSlowForLong)
+                problems = problems.Append((_context.Identity.Name, Own));
+            return problems.OrderBy(static disk => disk.Node, StringComparer.Ordinal);
+        }
+    }
 
     /// <summary>True while this disk is quick, even if it is still on probation.</summary>
     internal bool IsMoving =>
@@ -69,7 +72,18 @@ public sealed class Disks
         _peers.Select(static peer => peer.Disk).OfType<DiskReport>()
             .Where(static disk => disk.Condition is DiskCondition.Slow or DiskCondition.Lagging);
 
+    /// <summary>The peers that could take over the work of this replica.</summary>
     private IEnumerable<PeerHealth> Candidates => _peers.Where(static peer => peer.IsEligible && peer.IsPresent);
+
+    /// <summary>The candidates' disks that are not known to be slow; null for one without a recent report.</summary>
+    private IEnumerable<DiskReport?> QuickDisks => Candidates.Select(static peer => peer.Disk)
+        .Where(static disk => disk is null or { Condition: DiskCondition.Quick });
+
+    private bool IsQuick => Own.Condition == DiskCondition.Quick;
+
+    private bool IsAskedByPeer => _peers.Any(static peer => peer.Disk is { AsksPeers: true });
+
+    private bool HasBeenSlowForLong => _timer.SlowForMs >= TimeoutMs;
 
     private long TimeoutMs => _context.Times.TimeoutMs;
 
@@ -86,24 +100,53 @@ public sealed class Disks
         if (reading.IsShort && !Own.IsFault)
             Own = Own with { Condition = DiskCondition.Short };
         IsAvoided = Own.IsFault && !IsMoving && Candidates.Any();
-        var isCompared = Own.Condition != DiskCondition.Quick || _peers.Any(static p => p.Disk?.AsksPeers == true);
-        if (isCompared && reading is { IsSyncing: false, IsFull: false } && _probedAtSyncs != reading.Syncs
-            && _context.RunningMs - _timer.SyncedAtMs >= IntervalMs)
-        {
-            _probedAtSyncs = reading.Syncs;
-            _context.Reservation.Repeat();
-        }
+        var isCompared = !IsQuick || IsAskedByPeer;
+        if (isCompared)
+            SyncIfIdle(reading);
+        if (IsReportDue(before, hasNewTiming: isCompared && hasSynced))
+            Report();
+    }
 
+    // Returns how long a sync takes on the slow disks that a request must wait for; 0 if it need not wait for one.
+    private long SlowSyncMs()
+    {
+        if (Own.Condition == DiskCondition.Slow && _timer.LastMs >= DiskTimer.SlowMs)
+            return _timer.LastMs;
+        var areMostPeersSlow = 2 * SlowPeers.Count(static disk => !disk.IsStuck) > _peers.Count();
+        return areMostPeersSlow ? SlowPeers.Min(static disk => disk.DelayMs) : 0;
+    }
+
+    // An idle disk proves nothing, so this causes a sync to time.
+    private void SyncIfIdle(DiskReading reading)
+    {
+        if (reading.IsSyncing || reading.IsFull)
+            return;
+        // The last request has not led to a sync yet.
+        if (_probedAtSyncs == reading.Syncs)
+            return;
+        if (_context.RunningMs - _timer.SyncedAtMs < IntervalMs)
+            return;
+        _probedAtSyncs = reading.Syncs;
+        _context.Reservation.Repeat();
+    }
+
+    private bool IsReportDue(DiskReport before, bool hasNewTiming)
+    {
+        if ((Own.Condition, Own.IsStuck) != (before.Condition, before.IsStuck))
+            return true;
         // Only a sync shows that a disk is quick.
-        var hasNews = Own.Condition != DiskCondition.Quick || (isCompared && hasSynced);
-        var hasChanged = (Own.Condition, Own.IsStuck) != (before.Condition, before.IsStuck);
+        if (IsQuick && !hasNewTiming)
+            return false;
         // Peers expect reports in real time, however long the disk has blocked this store.
-        var isDue = hasChanged || (hasNews && _context.ElapsedMs >= _nextReportMs);
-        if (isDue && _context.ActiveProtocol >= Own.SinceProtocol)
-        {
-            _nextReportMs = _context.ElapsedMs + IntervalMs;
-            _context.Outbox.BroadcastAtOnce(Own);
-        }
+        return _context.ElapsedMs >= _nextReportMs;
+    }
+
+    private void Report()
+    {
+        if (_context.ActiveProtocol < Own.SinceProtocol)
+            return;
+        _nextReportMs = _context.ElapsedMs + IntervalMs;
+        _context.Outbox.BroadcastAtOnce(Own);
     }
 
     // Signs of life queue up behind messages whose writes block the store. If none was read, no peer is to blame.
@@ -121,20 +164,30 @@ public sealed class Disks
         if (reading.IsFull)
             return new(self, DiskCondition.Full, delayMs, IsStuck: reading.HasUnwritten);
         var (isSlow, isStuck) = (delayMs >= DiskTimer.SlowMs, _timer.PendingMs >= TimeoutMs);
-        var quick = Candidates.Select(static peer => peer.Disk)
-            .Where(static disk => disk is null or { Condition: DiskCondition.Quick });
-        var isContradicted = _timer.SlowForMs >= TimeoutMs
-            && quick.Min(static disk => disk?.DelayMs) <= delayMs / HealthTimes.SlowFactor;
-        if (isContradicted || (isSlow && Own.Condition == DiskCondition.Lagging))
+        if (isSlow)
+            _lastSlowMs = delayMs;
+        if (FallsBehindPeers(delayMs))
             _lag.Fill(TimeoutMs);
         else
             _lag.Drain(_context.TickMs, _context.Times.ProbationMs);
-        _lastSlowMs = isSlow ? delayMs : _lastSlowMs;
-        var asks = Math.Max(_timer.PendingMs, _timer.LastMs) >= DiskTimer.SlowMs || _timer.OverdueReadMs > 0;
-        if (_lag.IsOn && !asks && !quick.Any())
+        var asks = _timer.IsSlowNow;
+        if (_lag.IsOn && QuickDisks.Any())
+            return new(self, DiskCondition.Lagging, _lastSlowMs, isStuck) { AsksPeers = asks };
+        // This disk has recovered and no peer has a better one, so its probation serves no purpose.
+        if (_lag.IsOn && !asks)
             _lag.Reset();
-        return _lag.IsOn && quick.Any()
-            ? new(self, DiskCondition.Lagging, _lastSlowMs, isStuck) { AsksPeers = asks }
-            : new(self, isSlow ? DiskCondition.Slow : DiskCondition.Quick, delayMs, isStuck) { AsksPeers = asks };
+        return new(self, isSlow ? DiskCondition.Slow : DiskCondition.Quick, delayMs, isStuck) { AsksPeers = asks };
+    }
+
+    private bool FallsBehindPeers(long delayMs)
+    {
+        // A disk that already lags needs no new comparison for as long as it stays slow.
+        if (Own.Condition == DiskCondition.Lagging && delayMs >= DiskTimer.SlowMs)
+            return true;
+        if (!HasBeenSlowForLong)
+            return false;
+        // This is null, and proves nothing, until a peer has reported a quick sync.
+        var quickestMs = QuickDisks.Min(static disk => disk?.DelayMs);
+        return quickestMs <= delayMs / HealthTimes.SlowFactor;
     }
 }

@@ -8,7 +8,7 @@ namespace KvStore.Core.Replication.Health;
 /// Invariants: health decides who is waited for and who leads, and never what is safe. Slowness is relative to a
 /// majority, and this replica's own pauses count against nobody.
 /// </remarks>
-public sealed class HealthTracker
+public sealed partial class HealthTracker
 {
     /// <summary>About a second of busy signals. A node under steady load sends a status before that.</summary>
     public const int SignalsOfLongTurn = 4;
@@ -24,8 +24,6 @@ public sealed class HealthTracker
 
     // Notes only this replica's long turns.
     private readonly PeerHealth _self;
-    private (Reach Reach, IncarnationId[] Voters, long AtMs) _sent = (default, [], 0);
-    private long _backlogMs;
 
     internal HealthTracker(ReplicaContext context)
     {
@@ -49,9 +47,17 @@ public sealed class HealthTracker
     public long QuorumPatienceMs => _context.Settings.QuorumTimeoutMs == DefaultQuorumTimeoutMs ? PatienceMs : 0;
 
     /// <summary>True while reports are being lost, although all nodes answer and can log.</summary>
-    public bool SeesOnlyLosses => !Disks.Own.IsFault
-        && !All.Any(static node => node.HasOutage || node.IsCutOff)
-        && All.Any(node => node.CleanMs < _context.Times.ProbationMs);
+    public bool SeesOnlyLosses
+    {
+        get
+        {
+            if (Disks.Own.IsFault)
+                return false;
+            if (All.Any(static node => node.HasOutage || node.IsCutOff))
+                return false;
+            return All.Any(node => node.CleanMs < _context.Times.ProbationMs);
+        }
+    }
 
     /// <summary>The records of all other nodes.</summary>
     public Dictionary<IncarnationId, PeerHealth>.ValueCollection All => _nodes.Values;
@@ -70,28 +76,18 @@ public sealed class HealthTracker
     /// <summary>Unlike <see cref="Own"/>, it is current between ticks, as after a pause.</summary>
     internal bool MajorityAnswers => All.Count(node => node.Report is not null && Votes(node.Node)) >= Needed;
 
-    internal bool IsProbing => _context.Has(Capability.ReachReports)
-        && (_context.Stage.IsServing || (_context.Stage.State is LifecycleState.CatchingUp && ProbesEarly));
-
-    // So a replica knows a sick leader by the time that it has caught up.
-    private bool ProbesEarly => _context.Has(Capability.HealthVerdicts);
-
     private IncarnationId Self => _context.Identity.Incarnation;
 
     /// <summary>The record of another node. One that is not known is absent.</summary>
     public PeerHealth Of(IncarnationId node) => _nodes.TryGetValue(node, out var record) ? record : _unknown;
 
     /// <summary>The same for the process of a cluster member.</summary>
-    public PeerHealth OfMember(string member) => All.FirstOrDefault(node => node.Member == member) ?? _unknown;
+    public PeerHealth OfMember(string member) => All.FirstOrDefault(node => node.Member == member, _unknown);
 
     /// <summary>The health of any node, in the words that operators see. A healthy one has no cause.</summary>
     public (string State, string Cause) Describe(string name)
     {
-        var node = All.Where(node => node.Name == name).MinBy(static node => node.SilentMs) ?? _unknown;
-        var (state, cause) = name != _context.Identity.Name ? (node.State, node.Cause)
-            : Disks.Own.IsFault ? (HealthState.Lagging, HealthCause.Disk)
-            : Own == HealthState.Lagging ? (Own, HealthCause.Links)
-            : (HealthState.Healthy, HealthCause.None);
+        var (state, cause) = HealthOf(name);
         return ($"{state}".ToLowerInvariant(), cause == HealthCause.None ? "" : $"{cause}".ToLowerInvariant());
     }
 
@@ -111,8 +107,13 @@ public sealed class HealthTracker
     }
 
     /// <summary>Notes a long turn or transfer of any node, this one included.</summary>
-    public void NoteLongTurn(IncarnationId node) =>
-        (node == Self ? _self : _nodes.GetValueOrDefault(node))?.OnLongTurn();
+    public void NoteLongTurn(IncarnationId node)
+    {
+        if (node == Self)
+            _self.OnLongTurn();
+        else
+            Find(node)?.OnLongTurn();
+    }
 
     internal bool Votes(IncarnationId node) => _voters.Contains(node);
 
@@ -124,18 +125,25 @@ public sealed class HealthTracker
     {
         var node = Track(status.Replica, status.Member, status.Name);
         node.OnStatus(status, status.Ready && isOfThisDatabase);
-        node.OnSignOfLife(isBusy: false);
-        Probe(node, isOfThisDatabase && (status.Ready || (status.Complete && ProbesEarly)), status.Ready,
-            status.Protocol);
+        node.OnSignOfLife();
+        if (isOfThisDatabase && AnswersReports(status))
+            Probe(node, status.Ready, status.Protocol);
+        else
+            node.StopProbing();
     }
 
     /// <summary>Takes in the heartbeat of a member.</summary>
     internal void OnHeartbeat(NodeHeartbeat heartbeat)
     {
         var node = Track(heartbeat.Replica, heartbeat.Member, heartbeat.Name);
-        node.OnSignOfLife(isBusy: false);
-        if (heartbeat.Group != _context.Settings.Group.Name)
-            Probe(node, heartbeat.Is(NodeTraits.Serving) && _context.Stage.IsServing, serves: true, heartbeat.Protocol);
+        node.OnSignOfLife();
+        // Within the group, the statuses decide whether a node is probed.
+        if (heartbeat.Group == _context.Settings.Group.Name)
+            return;
+        if (heartbeat.Is(NodeTraits.Serving) && _context.Stage.IsServing)
+            Probe(node, serves: true, heartbeat.Protocol);
+        else
+            node.StopProbing();
     }
 
     internal void Receive(PeerMessage message)
@@ -143,16 +151,13 @@ public sealed class HealthTracker
         switch (message)
         {
             case StillBusy busy:
-                _nodes.GetValueOrDefault(busy.Replica)?.OnSignOfLife(isBusy: true);
+                Find(busy.Replica)?.OnBusySignal();
                 break;
             case DiskReport disk:
-                _nodes.GetValueOrDefault(disk.Replica)?.OnReport(disk);
+                Find(disk.Replica)?.OnReport(disk);
                 break;
-            case ReachReport report when report.Receiver == Self && Of(report.Replica) is { Exchange: { } trips } node:
-                var hadEcho = trips.EchoMs != 0;
-                node.OnReport(report);
-                if ((!hadEcho && trips.EchoMs != 0) || report.Verdict is { AsksForReport: true })
-                    Send(node);
+            case ReachReport report when report.Receiver == Self:
+                OnReport(report);
                 break;
             default:
                 break;
@@ -165,14 +170,20 @@ public sealed class HealthTracker
         foreach (var node in All.Where(node => node.Member == member))
         {
             node.OnStopped();
-            node.Member = isRemoved ? null : member;
+            if (isRemoved)
+                node.Member = null;
         }
     }
 
     /// <summary>Ends the probation of all links to a node, because an operator has chosen it.</summary>
     internal void Forgive(IncarnationId chosen)
     {
-        foreach (var node in All.Where(node => chosen == Self || chosen == node.Node))
+        if (chosen != Self)
+        {
+            Find(chosen)?.Forgive();
+            return;
+        }
+        foreach (var node in All)
             node.Forgive();
     }
 
@@ -189,44 +200,55 @@ public sealed class HealthTracker
         foreach (var (id, node) in _nodes)
         {
             if (!IsProbing)
-                node.Probe(isOn: false, serves: false);
+                node.StopProbing();
             node.Judge(_context.TickMs, Own, usualMs, Disks.IsMoving);
             if (node.Member is null && node.SilentMs > _context.Times.ProbationMs)
                 _nodes.Remove(id);
         }
     }
 
-    /// <summary>Sends the reports that are due at this tick. The group learns of a change sooner.</summary>
-    internal void Report(Reach reach, IncarnationId[] voters)
+    private PeerHealth? Find(IncarnationId node) => _nodes.GetValueOrDefault(node);
+
+    private (HealthState State, HealthCause Cause) HealthOf(string name)
     {
-        // Beside a status, a report costs its receiver no wake-up of its own.
-        var dueMs = Math.Min(_context.NextStatusMs, _sent.AtMs + _context.Settings.StatusIntervalMs);
-        var isDue = _context.ElapsedMs >= dueMs
-            || (reach.MajorityLeader == Self) != (_sent.Reach.MajorityLeader == Self);
-        var hasChanged = reach != _sent.Reach || !voters.AsSpan().SequenceEqual(_sent.Voters);
-        _sent = (reach, voters, isDue ? _context.ElapsedMs : _sent.AtMs);
-        foreach (var node in All)
+        if (name != _context.Identity.Name)
         {
-            var hasNews = node.IsInGroup && (hasChanged || node.Lags != node.Exchange?.ToldLags);
-            // Long enough to tell a node that it is not heard.
-            if ((isDue || hasNews || AsksForReport(node)) && node.SilentMs < _context.Times.PatienceMs)
-                Send(node);
+            // After a restart, two processes have the name. The one that was heard last is the current one.
+            var node = All.Where(node => node.Name == name).MinBy(static node => node.SilentMs) ?? _unknown;
+            return (node.State, node.Cause);
         }
+        if (Disks.Own.IsFault)
+            return (HealthState.Lagging, HealthCause.Disk);
+        if (Own == HealthState.Lagging)
+            return (HealthState.Lagging, HealthCause.Links);
+        return (HealthState.Healthy, HealthCause.None);
     }
 
-    // Returns the delay within which a majority answers. A sole voter takes the quickest peer's.
+    // Returns the delay within which a majority answers.
     private long JudgeSelf()
     {
-        var voters = All.Where(node => node.Report is not null && (Votes(node.Node) || Needed == 0)).ToList();
-        var good = voters.Count(static node => !node.Lags && node.Report!.Verdict is not { ReceiverLags: true });
-        Own = voters.Count < Needed ? HealthState.Absent
-            : good < Needed || Disks.Own.IsFault ? HealthState.Lagging
-            : HealthState.Healthy;
+        var voters = All.Where(node => node.Report is not null && IsYardstick(node)).ToList();
+        Own = OwnStateAmong(voters);
         _backlogMs = OfMajority(static node => node.Trips!.BacklogMs);
         return OfMajority(static node => node.DelayMs);
 
         long OfMajority(Func<PeerHealth, long> delayMs) =>
             voters.Select(delayMs).Order().ElementAtOrDefault(Math.Max(Needed - 1, 0));
+    }
+
+    // Delays are compared with the voters'. A sole voter has no other, and takes the quickest peer's.
+    private bool IsYardstick(PeerHealth node) => Votes(node.Node) || Needed == 0;
+
+    private HealthState OwnStateAmong(List<PeerHealth> answering)
+    {
+        if (answering.Count < Needed)
+            return HealthState.Absent;
+        // A link is good if neither of its ends says that the other lags.
+        var goodLinks = answering
+            .Count(static node => !node.Lags && node.Report!.Verdict is not { ReceiverLags: true });
+        if (goodLinks < Needed || Disks.Own.IsFault)
+            return HealthState.Lagging;
+        return HealthState.Healthy;
     }
 
     private PeerHealth Track(IncarnationId id, string member, string name)
@@ -237,33 +259,5 @@ public sealed class HealthTracker
             OnStopped(member, isRemoved: true);
         (node.Member, node.Name) = (member, name);
         return node;
-    }
-
-    private void Probe(PeerHealth node, bool answers, bool serves, ProtocolReport protocol)
-    {
-        var isNew = node.Trips is null;
-        node.Probe(answers && IsProbing && Capability.ReachReports.IsIn(protocol.Active)
-            && protocol.Cluster == _context.Protocol().Cluster, serves);
-        if (isNew)
-            Send(node);
-    }
-
-    // Two lost reports in a row are common on a bad link, and must not look like silence.
-    private bool AsksForReport(PeerHealth node) =>
-        _context.Has(Capability.ReportRequests) && node.Trips is { IsReportOverdue: true };
-
-    private void Send(PeerHealth node)
-    {
-        var verdict = Room with
-        {
-            ReceiverLags = node.Lags,
-            SenderIsBusy = IsBusy,
-            BacklogMs = _backlogMs,
-            WriteBytes = WriteBytes,
-            AsksForReport = AsksForReport(node),
-        };
-        if (node.Exchange is { } trips && IsProbing)
-            _context.Outbox.SendWithoutData(
-                node.Node, trips.Next(_sent.Reach, _sent.Voters, verdict.For(_context.ActiveProtocol)));
     }
 }

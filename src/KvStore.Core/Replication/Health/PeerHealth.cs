@@ -45,41 +45,50 @@ namespace KvStore.Core.Replication.Health;
 /// The health of one other node, of any group. Ask <see cref="State"/> whether to wait for it. The facts beside it
 /// are for callers that need one particular thing from the node.
 /// </summary>
-public sealed class PeerHealth
+public sealed partial class PeerHealth
 {
     private readonly ReplicaContext _context;
     private readonly Hysteresis _lag;
-    private long? _statusMs;
+    private readonly LastEvent _signOfLife;
 
-    // In running time: its last sign of life, the last while it heard this replica, its work and its symptoms.
-    private long? _heardMs;
-    private long? _contactMs;
-    private long? _busyMs;
-    private long? _longTurnMs;
-    private long? _absentMs;
-    private long? _lostMs;
-    private long? _slowMs;
-    private (DiskReport Report, long AtMs)? _disk;
+    // A sign of life counts as contact only while the node also hears this replica.
+    private readonly LastEvent _contact;
+    private readonly LastEvent _work;
+    private readonly LastEvent _longTurn;
+    private readonly LastEvent _outage;
+    private readonly LastEvent _lostReport;
+    private readonly LastEvent _slowness;
+    private readonly LastEvent _diskReport;
+    private long? _statusMs;
+    private DiskReport? _disk;
     private int _busySignals;
     private bool _isDeaf;
     private bool _serves;
     private bool _servesThisDatabase;
     private bool _hasStopped;
 
-    internal PeerHealth(ReplicaContext context, IncarnationId node) =>
+    internal PeerHealth(ReplicaContext context, IncarnationId node)
+    {
         (_context, _lag, Node) = (context, new(context.Times.TimeoutMs), node);
+        (_signOfLife, _contact, _diskReport) = (new(context), new(context), new(context));
+        (_work, _longTurn) = (new(context), new(context));
+        (_outage, _lostReport, _slowness) = (new(context), new(context), new(context));
+    }
 
     /// <summary>The node's name.</summary>
     public string Name { get; internal set; } = "";
 
     /// <summary>The verdict on the node.</summary>
-    public HealthState State =>
-        _hasStopped || !IsWithin(_contactMs, Times.TimeoutMs) ? HealthState.Absent
-        : _lag.IsOn || HasDiskFault ? HealthState.Lagging
-        : HealthState.Healthy;
+    public HealthState State => this switch
+    {
+        { IsPresent: false } => HealthState.Absent,
+        { Lags: true } => HealthState.Lagging,
+        { HasDiskFault: true } => HealthState.Lagging,
+        _ => HealthState.Healthy,
+    };
 
     /// <summary>True unless it is absent.</summary>
-    public bool IsPresent => State != HealthState.Absent;
+    public bool IsPresent => !_hasStopped && _contact.IsWithin(Times.TimeoutMs);
 
     /// <summary>True if its last status is current. Unlike its state, this excuses no pause of either node.</summary>
     public bool IsHeard => !_hasStopped && StatusAgeMs < Times.TimeoutMs;
@@ -94,7 +103,7 @@ public sealed class PeerHealth
     public bool Lags => _lag.IsOn;
 
     /// <summary>True for as long as the work that it has announced shows in the median of its round trips.</summary>
-    public bool IsBusy => IsWithin(_busyMs, Times.PatienceMs);
+    public bool IsBusy => _work.IsWithin(Times.PatienceMs);
 
     /// <summary>True while its log makes no progress and this replica's does. It may not send what it has.</summary>
     public bool IsStuck { get; private set; }
@@ -105,9 +114,12 @@ public sealed class PeerHealth
         HealthState.Healthy => HealthCause.None,
         _ when _hasStopped => HealthCause.Stopped,
         _ when HasDiskFault => HealthCause.Disk,
-        HealthState.Absent => IsSilent ? HealthCause.Silent : HealthCause.Deaf,
-        _ when IsWithin(_slowMs, Times.PatienceMs) || !Answers => HealthCause.Slow,
-        _ => IsWithin(_lostMs, Times.ProbationMs) ? HealthCause.Loss : HealthCause.Recovering,
+        HealthState.Absent when IsSilent => HealthCause.Silent,
+        HealthState.Absent => HealthCause.Deaf,
+        _ when _slowness.IsWithin(Times.PatienceMs) => HealthCause.Slow,
+        _ when !Answers => HealthCause.Slow,
+        _ when _lostReport.IsWithin(Times.ProbationMs) => HealthCause.Loss,
+        _ => HealthCause.Recovering,
     };
 
     /// <summary>How much longer than at best its store takes to answer, or data to cross the link.</summary>
@@ -117,7 +129,7 @@ public sealed class PeerHealth
     public long FlightMs => Times.BacklogMs + (Trips?.DistanceMs ?? 0);
 
     /// <summary>The time to add to a wait for it, as a client of Redis waits behind a slow command.</summary>
-    public long PatienceMs => IsWithin(_longTurnMs, _context.Settings.ForwardTimeoutMs) ? HealthTimes.LongTurnsMs : 0;
+    public long PatienceMs => _longTurn.IsWithin(_context.Settings.ForwardTimeoutMs) ? HealthTimes.LongTurnsMs : 0;
 
     /// <summary>Its account of its own links; null unless a recent round trip shows that to be current.</summary>
     public ReachReport? Report => IsPresent && Trips is { IsConfirmed: true } trips ? trips.Last : null;
@@ -126,10 +138,16 @@ public sealed class PeerHealth
     internal bool HasSymptom => Cause is not (HealthCause.None or HealthCause.Recovering);
 
     /// <summary>Orders nodes by how soon they are likely to send data. 0 for a silent one.</summary>
-    /// <remarks>One that has not completed a round trip yet may not hear a request.</remarks>
-    internal int Promptness => !IsHeard ? 0 : IsStuck ? 1
-        : !IsPresent || Trips is { IsConfirmed: false } ? 2
-        : State == HealthState.Lagging ? 3 : 4;
+    internal int Promptness => this switch
+    {
+        { IsHeard: false } => 0,
+        { IsStuck: true } => 1,
+        { IsPresent: false } => 2,
+        // Until a round trip is complete, nothing shows that it would hear a request.
+        { Trips.IsConfirmed: false } => 2,
+        { State: HealthState.Lagging } => 3,
+        _ => 4,
+    };
 
     internal IncarnationId Node { get; }
 
@@ -154,7 +172,7 @@ public sealed class PeerHealth
     internal RoundTrips? Trips => _serves ? Exchange : null;
 
     /// <summary>Its recent report on its disk; null if it has sent none, as while all disks are quick.</summary>
-    internal DiskReport? Disk => IsWithin(_disk?.AtMs, Times.TimeoutMs) ? _disk?.Report : null;
+    internal DiskReport? Disk => _diskReport.IsWithin(Times.TimeoutMs) ? _disk : null;
 
     /// <summary>False while it lags after an outage or losses. Another leader may have a better link.</summary>
     internal bool IsReliable => !Lags || CleanMs >= Times.ProbationMs;
@@ -163,7 +181,7 @@ public sealed class PeerHealth
     internal bool IsSteady => CleanMs >= Times.TimeoutMs;
 
     /// <summary>The time since it last failed to answer, or one of its reports was lost.</summary>
-    internal long CleanMs => Math.Min(UpMs, _context.RunningMs - _lostMs ?? long.MaxValue);
+    internal long CleanMs => Math.Min(UpMs, _lostReport.AgeMs);
 
     /// <summary>The elapsed time since its last status.</summary>
     internal long StatusAgeMs => _context.ElapsedMs - _statusMs ?? long.MaxValue;
@@ -175,9 +193,10 @@ public sealed class PeerHealth
     internal bool IsCutOff => Report?.Reach.State == HealthState.Absent;
 
     /// <summary>The time since it last failed to answer.</summary>
-    internal long UpMs => _context.RunningMs - _absentMs ?? long.MaxValue;
+    internal long UpMs => _outage.AgeMs;
 
-    internal long SilentMs => _context.RunningMs - _heardMs ?? long.MaxValue;
+    /// <summary>The time since its last sign of life.</summary>
+    internal long SilentMs => _signOfLife.AgeMs;
 
     private HealthTimes Times => _context.Times;
 
@@ -188,96 +207,16 @@ public sealed class PeerHealth
     /// <summary>Whether it serves in this group, can log, and has completed a round trip within a time.</summary>
     internal bool IsInContact(long withinMs)
     {
-        if (!IsInGroup || _hasStopped || IsStuck)
+        if (!IsInGroup)
+            return false;
+        // It cannot log another write, however recently it has answered.
+        if (_hasStopped || IsStuck)
             return false;
         if (_context.Has(Capability.ReachReports))
             return _context.ElapsedMs - Trips?.ConfirmedAtMs < withinMs;
-        // Without reports, a status that does not call this replica unheard stands for a round trip.
-        return _servesThisDatabase && !_isDeaf && StatusAgeMs < withinMs;
+        // Without reports, a status stands for a round trip, unless it says that this replica is not heard.
+        if (_isDeaf)
+            return false;
+        return _servesThisDatabase && StatusAgeMs < withinMs;
     }
-
-    internal void OnStatus(ReplicaStatus status, bool serves)
-    {
-        // After a long turn, a node of release 0.4.0 has heard nobody although its network works.
-        var wasBusy = _busySignals > 0 && !Capability.HealthVerdicts.IsIn(status.Protocol.Newest);
-        _isDeaf = !wasBusy && status.Unheard.Contains(_context.Identity.Incarnation);
-        (_statusMs, _servesThisDatabase) = (_context.ElapsedMs, serves);
-        IsEligible = serves && status.Leader.IsEligible;
-    }
-
-    internal void OnSignOfLife(bool isBusy)
-    {
-        _busySignals = !isBusy ? 0 : IsSilent ? 1 : _busySignals + 1;
-        (_heardMs, _hasStopped) = (_context.RunningMs, _hasStopped && isBusy);
-        _contactMs = _isDeaf ? _contactMs : _heardMs;
-        if (isBusy)
-            Exchange?.Excuse();
-        if (_busySignals >= HealthTracker.SignalsOfLongTurn)
-            OnLongTurn();
-    }
-
-    internal void ExcuseSilence(long ms) => (_heardMs, _contactMs) = (_heardMs + ms, _contactMs + ms);
-
-    internal void OnLongTurn() => _busyMs = _longTurnMs = _context.RunningMs;
-
-    internal void OnStopped() => _hasStopped = true;
-
-    internal void OnReport(DiskReport report) => _disk = (report, _context.RunningMs);
-
-    internal void OnReport(ReachReport report)
-    {
-        // A node that the cluster has removed returns with its status or heartbeat, which names its group.
-        if (Member is not null)
-            OnSignOfLife(isBusy: false);
-        // Protocol 16 does not tell work from sickness.
-        if (report.Verdict is not { SenderIsBusy: false })
-            _busyMs = _context.RunningMs;
-        if (Trips is { IsConfirmed: true, Last: { } last, GapMs: var gapMs })
-        {
-            if (report.Sequence > last.Sequence + 1)
-                Charge(ref _lostMs, Times.GraceMs);
-            else if (report.Sequence < last.Sequence)
-                _lag.Drain(Times.GraceMs, Times.TimeoutMs); // It was overtaken, and not lost.
-            else if (gapMs > Times.PauseMs && !IsBusy)
-                Charge(ref _slowMs, gapMs);
-        }
-        Exchange?.Receive(report);
-    }
-
-    /// <summary>Starts or ends the round trips. Without them, only its disk can make a node lag.</summary>
-    internal void Probe(bool isOn, bool serves)
-    {
-        (Exchange, _serves) = (isOn ? Exchange ?? new(_context, Node) : null, serves);
-        if (Trips is null)
-            Forgive();
-    }
-
-    internal void Forgive() => _lag.Reset();
-
-    /// <summary>Compares the node with a majority, at each tick.</summary>
-    /// <param name="passedMs">The running time since the last tick.</param>
-    /// <param name="own">This replica's state. One that lags itself calls no other slow, and forgives sooner.</param>
-    /// <param name="usualMs">The delay within which a majority answers.</param>
-    /// <param name="ownLogMoves">Whether this replica's last sync was quick.</param>
-    internal void Judge(long passedMs, HealthState own, long usualMs, bool ownLogMoves)
-    {
-        LastVerdict = Trips?.Last?.Verdict ?? LastVerdict;
-        IsStuck = Disk is { IsStuck: true } && ownLogMoves;
-        var isSlow = own == HealthState.Healthy && !_context.IsUneven
-            && (IsBusy ? BacklogMs : DelayMs) > (HealthTimes.SlowFactor * usualMs) + Times.JitterMs;
-        if (Trips is not null && (!IsPresent || (!Answers && own != HealthState.Absent)))
-            Charge(ref _absentMs, Times.TimeoutMs);
-        else if (isSlow)
-            Charge(ref _slowMs, passedMs);
-        else
-            _lag.Drain(passedMs, own == HealthState.Healthy ? Times.ProbationMs : Times.TimeoutMs);
-    }
-
-    private void Charge(ref long? symptomMs, long weightMs)
-    {
-        symptomMs = _context.RunningMs;
-        _lag.Fill(weightMs);
-    }
-
-    private bool IsWithin(long? runningMs, long limitMs) => _context.RunningMs - runningMs < limitMs;
 }

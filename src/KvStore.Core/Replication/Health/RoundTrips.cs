@@ -16,7 +16,8 @@ internal sealed class RoundTrips(ReplicaContext context, IncarnationId node)
     private readonly long _startedMs = context.RunningMs;
     private long? _confirmedMs;
     private (long RunningMs, long ElapsedMs)? _arrived;
-    private (long Count, long Interval) _sampled = (0, -1);
+    private long _sampleCount;
+    private long _sampledInterval = -1;
     private MarkerWait _marker;
     private long _markedBytes;
 
@@ -51,12 +52,24 @@ internal sealed class RoundTrips(ReplicaContext context, IncarnationId node)
     public long GapMs => context.RunningMs - _arrived?.RunningMs ?? 0;
 
     /// <summary>True if a report is missing, and the last round trip has half of its time left at most.</summary>
-    public bool IsReportOverdue => IsConfirmed && GapMs > context.Settings.StatusIntervalMs
-        && context.RunningMs - _confirmedMs > context.Times.PauseMs;
+    public bool IsReportOverdue
+    {
+        get
+        {
+            // Without a current round trip, a prompt report has nothing to keep current.
+            if (!IsConfirmed)
+                return false;
+            var isReportMissing = GapMs > context.Settings.StatusIntervalMs;
+            return isReportMissing && context.RunningMs - _confirmedMs > context.Times.PauseMs;
+        }
+    }
 
     /// <summary>The <see cref="ReachReport.EchoMs"/> of a report that leaves now.</summary>
-    public long EchoMs =>
-        _arrived is { } at && IsRecent(at.RunningMs) ? Last!.SentMs + context.ElapsedMs - at.ElapsedMs : 0;
+    public long EchoMs => _arrived switch
+    {
+        { } at when IsRecent(at.RunningMs) => Last!.SentMs + context.ElapsedMs - at.ElapsedMs,
+        _ => 0,
+    };
 
     // An echo of 0 means none.
     private long NowMs => context.RunningMs + context.SinceTickMs + 1;
@@ -76,9 +89,14 @@ internal sealed class RoundTrips(ReplicaContext context, IncarnationId node)
         if (report.Sequence <= Last?.Sequence)
             return;
         (Last, _arrived) = (report, (context.RunningMs, context.ElapsedMs));
-        _confirmedMs = report.EchoMs == 0 ? null : Math.Max(Math.Min(report.EchoMs, NowMs) - 1, _confirmedMs ?? 0);
         if (report.EchoMs == 0)
+        {
+            // The node has not received a report from this replica recently.
+            _confirmedMs = null;
             return;
+        }
+        var beganMs = Math.Min(report.EchoMs, NowMs) - 1;
+        _confirmedMs = Math.Max(beganMs, _confirmedMs ?? 0);
         var tripMs = Math.Max(NowMs - report.EchoMs, 0);
         ConfirmedAtMs = context.ElapsedMs - tripMs;
         Sample(tripMs);
@@ -89,9 +107,8 @@ internal sealed class RoundTrips(ReplicaContext context, IncarnationId node)
     {
         if (isBusy || !IsConfirmed)
             (_marker, _markedBytes) = (default, sentBytes);
-        else if ((_marker == default || context.Markers.MayRepeat(node, ref _marker))
-            && sentBytes - _markedBytes >= BacklogBytes && !context.Markers.MayRepeat(node, ref _marker))
-            _markedBytes = sentBytes;
+        else
+            SendMarkerIfDue(sentBytes);
         // Flow control keeps a queue in each direction of a saturated link. Only a thin link makes them longer.
         var excessMs = context.Markers.WaitedMs(_marker) - DistanceMs - (2 * context.Times.BacklogMs);
         BacklogMs = Math.Max(excessMs ?? 0, BacklogMs / 2);
@@ -104,21 +121,45 @@ internal sealed class RoundTrips(ReplicaContext context, IncarnationId node)
             (_confirmedMs, _arrived) = (context.RunningMs, at with { RunningMs = context.RunningMs });
     }
 
+    // MayRepeat sends or repeats the marker and returns false. Once the wait is over, it clears it and returns true.
+    private void SendMarkerIfDue(long sentBytes)
+    {
+        var isInFlight = _marker != default && !context.Markers.MayRepeat(node, ref _marker);
+        if (isInFlight)
+            return;
+        if (sentBytes - _markedBytes < BacklogBytes)
+            return;
+        var wasSent = !context.Markers.MayRepeat(node, ref _marker);
+        if (wasSent)
+            _markedBytes = sentBytes;
+    }
+
     private bool IsRecent(long? runningMs) => context.RunningMs - runningMs < context.Times.TimeoutMs;
 
-    // Reports that arrive together, as after a pause, share one sample.
     private void Sample(long tookMs)
     {
+        // Reports that arrive together, as after a pause, share one sample.
         var interval = context.ElapsedMs / context.Settings.StatusIntervalMs;
-        _sampled = (_sampled.Count + (interval == _sampled.Interval ? 0 : 1), interval);
+        if (interval != _sampledInterval)
+            (_sampleCount, _sampledInterval) = (_sampleCount + 1, interval);
         // A pause of this replica makes a round trip look shorter than the distance.
-        _tripsMs[_sampled.Count % Samples] = context.IsUneven ? Math.Max(tookMs, DistanceMs) : tookMs;
+        if (context.IsUneven)
+            tookMs = Math.Max(tookMs, DistanceMs);
+        _tripsMs[_sampleCount % Samples] = tookMs;
+        EstimateDistanceAndDelay();
+    }
+
+    private void EstimateDistanceAndDelay()
+    {
         Span<long> sorted = stackalloc long[Samples];
         _tripsMs.CopyTo(sorted);
         sorted.Sort();
-        // The distance is the second shortest of a window. It creeps up again, because routes change.
-        var limitMs = Math.Min(DistanceMs + (_sampled.Count % Samples == 0 ? 1 : 0), context.Times.DistanceMs);
-        DistanceMs = Math.Min(limitMs, sorted[(int)Math.Clamp(Samples + 1 - _sampled.Count, 1, Samples - 1)]);
+        // The distance creeps up again once in each window of samples, because routes change.
+        var creepMs = _sampleCount % Samples == 0 ? 1 : 0;
+        var limitMs = Math.Min(DistanceMs + creepMs, context.Times.DistanceMs);
+        // Slots without a sample are 0 and sort first, so the index skips them.
+        var secondShortestMs = sorted[(int)Math.Clamp(Samples + 1 - _sampleCount, 1, Samples - 1)];
+        DistanceMs = Math.Min(limitMs, secondShortestMs);
         DelayMs = Math.Max(sorted[Samples / 2] - DistanceMs, 0);
     }
 }

@@ -100,7 +100,7 @@ public sealed class PeerHealthTests : IDisposable
         _net.Links(3, [1, 2], static _ => 100);
         _net.Run(1_000);
         // The measurement starts again, as if n3 had just joined.
-        _net[1].Health.Of(_net[3].Incarnation).Probe(isOn: false, serves: true);
+        _net[1].Health.Of(_net[3].Incarnation).StopProbing();
         for (var pause = 0; pause < 6; pause++, _net.Cluster.NowMs += 400)
             _net.Run(1_000);
         _net.Run(8_000);

@@ -79,7 +79,14 @@ public readonly record struct Reach(
 /// <param name="Reliable">Those whose link has not been failing.</param>
 public readonly record struct Coverage(int CoreVoters, int CoreNodes, int Nodes, int Reliable)
 {
-    internal Coverage With(bool isVoter, bool isInCore, bool isReliable) => new(
-        CoreVoters + (isVoter && isInCore ? 1 : 0), CoreNodes + (isInCore ? 1 : 0), Nodes + 1,
-        Reliable + (isReliable ? 1 : 0));
+    /// <summary>Counts one more node.</summary>
+    internal Coverage With(bool isVoter, bool isInCore, bool isReliable)
+    {
+        var sum = this with { Nodes = Nodes + 1 };
+        if (isInCore)
+            sum = sum with { CoreNodes = CoreNodes + 1, CoreVoters = CoreVoters + (isVoter ? 1 : 0) };
+        if (isReliable)
+            sum = sum with { Reliable = Reliable + 1 };
+        return sum;
+    }
 }

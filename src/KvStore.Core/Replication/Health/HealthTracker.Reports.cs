@@ -1,0 +1,118 @@
+namespace KvStore.Core.Replication.Health;
+
+// This part decides with which nodes reach reports are exchanged, and when they are sent.
+public sealed partial class HealthTracker
+{
+    private (Reach Reach, IncarnationId[] Voters, long AtMs) _sent = (default, [], 0);
+    private long _backlogMs;
+
+    /// <summary>True while this replica exchanges reach reports.</summary>
+    internal bool IsProbing => _context.Has(Capability.ReachReports) && _context.Stage switch
+    {
+        { IsServing: true } => true,
+        { State: LifecycleState.CatchingUp } => ProbesEarly,
+        _ => false,
+    };
+
+    // A replica that probes while it catches up knows a sick leader by the time that it serves.
+    private bool ProbesEarly => _context.Has(Capability.HealthVerdicts);
+
+    /// <summary>Sends the reports that are due at this tick. The group learns of a change sooner.</summary>
+    internal void Report(Reach reach, IncarnationId[] voters)
+    {
+        var isDueToAll = IsDueToAll(reach);
+        var hasChanged = reach != _sent.Reach || !voters.AsSpan().SequenceEqual(_sent.Voters);
+        (_sent.Reach, _sent.Voters) = (reach, voters);
+        if (isDueToAll)
+            _sent.AtMs = _context.ElapsedMs;
+        foreach (var node in All)
+        {
+            // A silent node gets reports only for long enough to tell it that it is not heard.
+            if (node.SilentMs >= _context.Times.PatienceMs)
+                continue;
+            if (isDueToAll || IsDueEarly(node, hasChanged))
+                Send(node);
+        }
+    }
+
+    private bool IsDueToAll(Reach reach)
+    {
+        // Every node learns at once that this replica has gained or lost its majority as the leader.
+        var (leads, led) = (reach.MajorityLeader == Self, _sent.Reach.MajorityLeader == Self);
+        if (leads != led)
+            return true;
+        // Beside a status, a report costs its receiver no wake-up of its own.
+        var dueMs = Math.Min(_context.NextStatusMs, _sent.AtMs + _context.Settings.StatusIntervalMs);
+        return _context.ElapsedMs >= dueMs;
+    }
+
+    private bool IsDueEarly(PeerHealth node, bool hasReachChanged)
+    {
+        if (AsksForReport(node))
+            return true;
+        // News affects only the election in this group, so other groups wait for the regular report.
+        if (!node.IsInGroup)
+            return false;
+        return hasReachChanged || node.Lags != node.Exchange?.ToldLags;
+    }
+
+    private void OnReport(ReachReport report)
+    {
+        if (Of(report.Replica) is not { Exchange: { } trips } node)
+            return;
+        var hadEcho = trips.EchoMs != 0;
+        node.OnReport(report);
+        // The first echo completes the node's round trip, so it does not wait for the regular report.
+        var isFirstEcho = !hadEcho && trips.EchoMs != 0;
+        if (isFirstEcho || report.Verdict is { AsksForReport: true })
+            Send(node);
+    }
+
+    /// <summary>The counterpart of <see cref="IsProbing"/> for a peer.</summary>
+    private bool AnswersReports(ReplicaStatus status) => status switch
+    {
+        { Ready: true } => true,
+        { Complete: true } => ProbesEarly,
+        _ => false,
+    };
+
+    private void Probe(PeerHealth node, bool serves, ProtocolReport protocol)
+    {
+        if (!CanProbe(protocol))
+        {
+            node.StopProbing();
+            return;
+        }
+        var isNew = node.Trips is null;
+        node.StartProbing(serves);
+        if (isNew)
+            Send(node);
+    }
+
+    private bool CanProbe(ProtocolReport theirs)
+    {
+        if (!IsProbing)
+            return false;
+        return Capability.ReachReports.IsIn(theirs.Active) && theirs.Cluster == _context.Protocol().Cluster;
+    }
+
+    // Two lost reports in a row are common on a bad link, and must not look like silence.
+    private bool AsksForReport(PeerHealth node) =>
+        _context.Has(Capability.ReportRequests) && node.Trips is { IsReportOverdue: true };
+
+    private void Send(PeerHealth node)
+    {
+        if (node.Exchange is not { } trips || !IsProbing)
+            return;
+        var verdict = Room with
+        {
+            ReceiverLags = node.Lags,
+            SenderIsBusy = IsBusy,
+            BacklogMs = _backlogMs,
+            WriteBytes = WriteBytes,
+            AsksForReport = AsksForReport(node),
+        };
+        var report = trips.Next(_sent.Reach, _sent.Voters, verdict.For(_context.ActiveProtocol));
+        _context.Outbox.SendWithoutData(node.Node, report);
+    }
+}
