@@ -9,16 +9,26 @@ namespace KvStore.Core.Replication.Returning;
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct Deadline(long Ms, VersionStamp Version)
 {
-    public bool HasPassed(long nowMs) => Ms != 0 && Ms <= nowMs;
+    /// <summary>Whether a deadline in Unix milliseconds, or 0 for none, has passed.</summary>
+    public static bool HasPassed(long deadlineMs, long nowMs) => deadlineMs != 0 && deadlineMs <= nowMs;
 
     /// <summary>The deadline entry of a field if it is newer than the value; otherwise no deadline.</summary>
-    public static Deadline OfField(Keyspace keyspace, ReadOnlySpan<byte> name, VersionStamp value) =>
-        keyspace.UsesFieldDeadlines
-        && StorageKey.Parse(name) is { Collection: KeyType.Hash } field
-        && keyspace.TryGet(field.As(KeyTypes.FieldDeadline).ToArray(), out var entry)
-        && entry.Version > value
-            ? new(entry.Kind == EntryKind.Deleted ? 0 : entry.ExpiresAtMs, entry.Version)
-            : default;
+    public static Deadline OfField(Keyspace keyspace, ReadOnlySpan<byte> name, VersionStamp value)
+    {
+        if (!keyspace.UsesFieldDeadlines || StorageKey.Parse(name) is not { Collection: KeyType.Hash } field)
+            return default;
+        if (!keyspace.TryGet(field.As(KeyTypes.FieldDeadline).ToArray(), out var entry))
+            return default;
+        // Writing a field again ends its deadline.
+        if (entry.Version <= value)
+            return default;
+        return new(entry.Kind == EntryKind.Deleted ? 0 : entry.ExpiresAtMs, entry.Version);
+    }
+
+    public bool HasPassed(long nowMs) => HasPassed(Ms, nowMs);
+
+    /// <summary>Whether this deadline gives a key a longer life than another. Having none is the longest.</summary>
+    public bool Outlasts(long otherMs) => otherMs != 0 && (Ms == 0 || Ms > otherMs);
 }
 
 /// <summary>Takes the place of a held value that is elsewhere. It exists only in memory.</summary>

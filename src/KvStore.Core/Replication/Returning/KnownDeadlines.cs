@@ -22,7 +22,10 @@ namespace KvStore.Core.Replication.Returning;
 // A restored key may have been deleted before its deadline after all. So every replica adds a possible conflict to its
 // journal for it (ConflictDetector).
 
-/// <summary>The fate of a value that the majority has received and no longer has.</summary>
+/// <summary>
+/// The fate of a value that the majority has received and no longer has. If a field and its key have different fates,
+/// the higher one applies.
+/// </summary>
 internal enum Restoration
 {
     /// <summary>It was deleted or evicted.</summary>
@@ -51,9 +54,10 @@ internal sealed class KnownDeadlines
         foreach (var note in history.Notes.Where(n => cutoffs.IsUnseen(n.Version)).OrderBy(static n => n.Version))
         {
             var isFirst = !cutoffs.IsUnseen(note.Replaced);
-            if (isFirst && !(_first.TryGetValue(note.NameHash, out var other) && other.Replaced >= note.Replaced))
-                _first[note.NameHash] = note;
-            if (note.DeadlineMs == 0 && (isFirst || _derived.Contains((note.NameHash, note.Replaced))))
+            if (isFirst)
+                KeepIfLatest(note);
+            var derivesFromSeen = isFirst || _derived.Contains((note.NameHash, note.Replaced));
+            if (note.DeadlineMs == 0 && derivesFromSeen)
                 _derived.Add((note.NameHash, note.Version));
         }
     }
@@ -69,18 +73,34 @@ internal sealed class KnownDeadlines
         foreach (var write in writes.Where(static write => write.Kind == EntryKind.Value))
         {
             var name = StorageKey.Parse(write.Name.Span);
-            if (name.Collection == KeyType.Chunks && name.Owner.ToArray() is var key)
+            if (name.Collection == KeyType.Chunks)
+            {
+                var key = name.Owner.ToArray();
                 isChanged[key] = isChanged.GetValueOrDefault(key) || IsNew(write);
+            }
             else if (!IsNew(write))
+            {
                 return true;
+            }
         }
         return isChanged.ContainsValue(false);
     }
 
     /// <summary>Judges an absent key or field by the name of its deadline entry and its held deadline.</summary>
-    public Restoration Judge(StorageKey entry, Deadline held, long nowMs) =>
-        !_cutoffs.IsUnseen(held.Version) ? Restoration.StaysAbsent
-        : !_first.TryGetValue(RenewalHistory.HashOf(entry.ToArray()), out var known) ? Restoration.SetAside
-        : known.DeadlineMs != 0 && known.DeadlineMs <= nowMs ? Restoration.Restored
-        : Restoration.StaysAbsent;
+    public Restoration Judge(StorageKey entry, Deadline held, long nowMs)
+    {
+        // The majority knew the held deadline, so it has not expired the value too early.
+        if (!_cutoffs.IsUnseen(held.Version))
+            return Restoration.StaysAbsent;
+        if (!_first.TryGetValue(RenewalHistory.HashOf(entry.ToArray()), out var known))
+            return Restoration.SetAside;
+        return Deadline.HasPassed(known.DeadlineMs, nowMs) ? Restoration.Restored : Restoration.StaysAbsent;
+    }
+
+    // Several renewals may each have replaced a version that the majority saw. It went by the latest of those versions.
+    private void KeepIfLatest(RenewalNote note)
+    {
+        if (!_first.TryGetValue(note.NameHash, out var other) || note.Replaced > other.Replaced)
+            _first[note.NameHash] = note;
+    }
 }

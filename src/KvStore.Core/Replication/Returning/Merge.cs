@@ -12,10 +12,10 @@ namespace KvStore.Core.Replication.Returning;
 //    renewal restores a key that the majority no longer has.
 // 3. Saving. It serves, and writes merged.kvb, or a set-aside backup if versions cannot decide.
 //
-// The original versions decide who wins. A winning deletion keeps its rank as a backdated tombstone. A winning value
-// needs a new version, because peers refuse entries below their watermark. The merge counts up from the watermark and
-// the original versions, and not from the present time, so it loses to writes that are in flight. That is safe for
-// three reasons:
+// The original versions decide who wins (MergePrecedence). A winning deletion keeps its rank as a backdated tombstone.
+// A winning value needs a new version, because peers refuse entries below their watermark. The merge counts up from the
+// watermark and the original versions, and not from the present time, so it loses to writes that are in flight. That is
+// safe for three reasons:
 //
 // * A registered replica that does not serve reports nothing as synced, so no watermark rises. The highest one in the
 //   reports of all replicas bounds them. If a report is missing, the replica's own clock is the bound.
@@ -38,20 +38,12 @@ namespace KvStore.Core.Replication.Returning;
 /// again as this replica's mutation, because peers refuse entries below their watermark. It gets the lowest clock that
 /// they accept, and so loses to the writes that are in flight meanwhile. Repeating a merge changes nothing.
 /// </summary>
-internal sealed class Merge(
+internal sealed partial class Merge(
     ReplicaContext context, Contents contents, ClientWrites writes, Cutoffs cutoffs, ulong floorClock)
 {
     private readonly KnownDeadlines _known = new(contents.RenewalHistory, cutoffs);
+    private readonly MergePrecedence _precedence = new(context, contents, cutoffs);
     private Dictionary<HeldStub, ReadOnlyMemory<byte>> _values = [];
-
-    // The current key from its first value on, whether it was absent before, and the fate of its earlier values.
-    private byte[]? _key;
-    private bool _wasAbsent;
-    private Restoration _restoration;
-    private bool _isReported;
-
-    // The deadline of that key, if it has not taken the renewal.
-    private long? _keptMs;
 
     /// <summary>The clock of the last mutation.</summary>
     public ulong Clock { get; private set; } = Math.Max(floorClock, cutoffs.LastCopyClock);
@@ -69,15 +61,17 @@ internal sealed class Merge(
     /// <param name="values">The values of their stubs.</param>
     public void Apply(HeldKey key, Dictionary<HeldStub, ReadOnlyMemory<byte>> values)
     {
-        (_key, _values) = (key.IsFirstPiece ? null : _key, values);
+        _values = values;
+        if (key.IsFirstPiece)
+            _key = null;
         foreach (var write in key.Writes)
             Apply(key, write);
     }
 
     private void Apply(HeldKey key, in HeldWrite write)
     {
-        if (!cutoffs.IsUnseen(write.Cause) && !cutoffs.IsUnseen(write.Version)
-            && !cutoffs.IsUnseen(write.Key.Version) && !cutoffs.IsUnseen(write.Field.Version))
+        // Another replica may have delivered the write since it was held.
+        if (!HasUnseenVersion(write))
             return;
         if (write.Kind == EntryKind.Deleted)
         {
@@ -86,104 +80,72 @@ internal sealed class Merge(
         }
         if (write.Kind == EntryKind.Value && _key is null)
             EnterKey(key, write);
-        var merged = WithLaterDeadlines(write);
+        var merged = _precedence.WithLaterDeadlines(write);
         if (merged.HasExpired(context.NowMs))
             Delete(merged);
         else if (write.Kind == EntryKind.Value)
             Put(merged);
     }
 
-    private void EnterKey(HeldKey key, in HeldWrite write)
-    {
-        (_key, _keptMs, _isReported) = (key.Name, null, false);
-        var isString = contents.Live.TryGet(_key, out var entry, out var type);
-        var currentMs = isString ? entry.ExpiresAtMs : Keyspace.ExpiryOfCollection(_key);
-        _wasAbsent = type == KeyType.None || contents.Expiry.Planner.MayBeCollected(_key, currentMs);
-        _restoration = !_wasAbsent && !key.IsSplit ? Restoration.StaysAbsent
-            : key.AllWrites.Any(NeedsWholeKey) ? Restoration.Restored
-            : _known.Judge(StorageKey.Parse(_key).Expiry, write.Key, context.NowMs);
-        // The key may be here only because an interrupted merge has restored its first pieces.
-        if (!_wasAbsent && _restoration == Restoration.Restored)
-            _restoration = Restoration.SetAside;
-        // A new string carries its own deadline, unless it was renewed since.
-        var isReplaced = !StorageKey.NamesMember(write.Name.Span) && cutoffs.IsUnseen(write.Version)
-            && (write.Key.Version == write.Version || !IsLater(Keyspace.NewestVersion(_key), write.Version));
-        if (!_wasAbsent && !isReplaced && write.Key.Ms != currentMs && cutoffs.IsUnseen(write.Key.Version))
-            Renew(_key, write.Key, currentMs, isString);
-    }
+    private bool HasUnseenVersion(in HeldWrite write) =>
+        cutoffs.IsUnseen(write.Cause) || cutoffs.IsUnseen(write.Version)
+        || IsKeyRenewed(write) || IsFieldRenewed(write);
 
-    // A changed chunk is a write of its string. And a tombstone that is still here shows that the key has expired.
-    private bool NeedsWholeKey(HeldWrite write) => write.Kind == EntryKind.Value && (_known.IsNew(write)
-        ? StorageKey.Parse(write.Name.Span).Collection == KeyType.Chunks
-        : Keyspace.TryGet(write.Name.Span, out var here) && here.Kind != EntryKind.Deleted
-            && here.Version <= write.Version
-            && contents.Live.DeadlineOf(write.Name.Span) is not 0 and var deadlineMs && deadlineMs <= context.NowMs);
+    /// <summary>Whether the majority lacks the write that gave the key its deadline.</summary>
+    private bool IsKeyRenewed(in HeldWrite write) => cutoffs.IsUnseen(write.Key.Version);
 
-    // The majority has seen and removed the value. It comes back only if it may have expired in spite of a renewal.
-    private bool MayRestore(in HeldWrite write)
-    {
-        var name = write.Name.Span;
-        var ofField = _known.Judge(StorageKey.Parse(name).As(KeyTypes.FieldDeadline), write.Field, context.NowMs);
-        if (_restoration == Restoration.Restored || ofField == Restoration.Restored || Keyspace.HasLapsed(name))
-            return true;
-        if (_restoration == Restoration.SetAside || ofField == Restoration.SetAside)
-            Undecided.Add(write);
-        return false;
-    }
+    /// <summary>Whether the majority lacks the write that gave the field of a hash its deadline.</summary>
+    private bool IsFieldRenewed(in HeldWrite write) => cutoffs.IsUnseen(write.Field.Version);
 
-    private void Renew(byte[] key, Deadline deadline, long currentMs, bool isString)
-    {
-        var (rule, _, oldestClock) = Keyspace.ExpiryStateOf(key);
-        if (deadline.HasPassed(context.NowMs) || IsLater(rule.Version, deadline.Version)
-            || (Keyspace.TryGet(key, out var own) && IsLater(own.Version, deadline.Version)))
-            return;
-        // A collection that is all newer may have replaced the renewed one, so its life is never shortened.
-        var isLonger = currentMs != 0 && (deadline.Ms == 0 || deadline.Ms > currentMs);
-        if (!isString && oldestClock > deadline.Version.Clock && !isLonger)
-        {
-            _keptMs = currentMs;
-            return;
-        }
-        var renewal = isString
-            ? new(VersionStamp.None, deadline.Ms, 0, 0)
-            : contents.Expiry.Planner.Renewal(key, deadline.Ms, isRewritten: false);
-        var value = renewal.Write(stackalloc byte[ExpiryRule.MaxValueBytes]);
-        var name = StorageKey.Parse(key).Expiry.ToArray();
-        Write(name, new(Stamp(deadline.Version), EntryKind.Value, deadline.Ms, value));
-    }
-
-    private HeldWrite WithLaterDeadlines(in HeldWrite write)
-    {
-        var rule = Keyspace.RuleOf(write.Name.Span);
-        var field = Deadline.OfField(Keyspace, write.Name.Span, write.Version);
-        var isRenewed = IsLater(rule.Version, write.Key.Version)
-            && rule.Version.Incarnation != context.Identity.Incarnation
-            && (rule.Governs(write.Version) || rule.DeadlineMs == 0);
-        return write with
-        {
-            Key = isRenewed ? write.Key with { Ms = rule.DeadlineMs } : write.Key,
-            Field = IsLater(field.Version, write.Field.Version) ? field : write.Field,
-        };
-    }
+    private bool IsUnseenString(in HeldWrite write) =>
+        !StorageKey.NamesMember(write.Name.Span) && cutoffs.IsUnseen(write.Version);
 
     private void Put(in HeldWrite write)
     {
-        var name = write.Name.Span;
-        var isFieldRenewed = cutoffs.IsUnseen(write.Field.Version);
-        var isLive = contents.Live.TryGet(name, out var here);
-        if (IsSuperseded(write) || (isLive && here.Version == write.Version && !_wasAbsent && !isFieldRenewed))
+        if (contents.Live.TryGet(write.Name.Span, out var here))
+            PutOverLiveValue(write, here.Version);
+        else
+            PutWhereAbsent(write);
+    }
+
+    private void PutOverLiveValue(in HeldWrite write, VersionStamp here)
+    {
+        if (_precedence.IsSuperseded(write))
         {
-            if (isLive && isFieldRenewed && here.Version < write.Field.Version)
+            // The value has lost, but the renewal of its field may still be later than the winner.
+            if (IsFieldRenewed(write) && here < write.Field.Version)
                 WriteFieldDeadline(write);
-            // Later members hide the string, but it has still replaced the earlier ones. Later chunks win whole.
-            else if (!isLive && !StorageKey.NamesMember(name) && cutoffs.IsUnseen(write.Version)
-                && contents.Live.TypeOfCollection(name) is not (KeyType.None or KeyType.Chunks))
+            return;
+        }
+        var isMissingHere = here != write.Version && cutoffs.IsUnseen(write.Version);
+        // Peers may already have expired a value that is still live here, so they need it again.
+        var mayHaveExpired = _wasAbsent || IsFieldRenewed(write);
+        if (isMissingHere || mayHaveExpired)
+            WriteValue(write);
+    }
+
+    private void PutWhereAbsent(in HeldWrite write)
+    {
+        if (_precedence.IsSuperseded(write))
+        {
+            // Later members hide the string, but it has still replaced the earlier ones.
+            if (IsUnseenString(write) && HasSeparateMembers(write.Name.Span))
                 Delete(write);
             return;
         }
-        var isRestored = !isLive && !_known.IsNew(write);
-        if (isRestored ? !MayRestore(write) : !cutoffs.IsUnseen(write.Version) && !_wasAbsent && !isFieldRenewed)
-            return;
+        if (_known.IsNew(write))
+            WriteValue(write);
+        else
+            RestoreOrSetAside(write);
+    }
+
+    // The chunks of a string do not count, because later chunks win as a whole.
+    private bool HasSeparateMembers(ReadOnlySpan<byte> key) =>
+        contents.Live.TypeOfCollection(key) is not (KeyType.None or KeyType.Chunks);
+
+    private void WriteValue(in HeldWrite write, bool reportsRestored = false)
+    {
+        var name = write.Name.Span;
         // The key's expiry entry must not take the value for a part of a collection that has expired.
         var rule = Keyspace.RuleOf(name);
         Clock = Math.Max(Clock, Math.Max(rule.FromClock, write.Key.Version.Clock));
@@ -191,39 +153,11 @@ internal sealed class Merge(
             Clock = Math.Max(Clock, Math.Max(rule.Version.Clock, (ulong)rule.DeadlineMs << HybridClock.CounterBits));
         var deadlineMs = StorageKey.NamesMember(name) ? _keptMs ?? write.Key.Ms : write.Key.Ms;
         var value = write.IsStub ? _values[write.Stub] : write.Value;
-        var entry = new EntryView(Stamp(write.Version), EntryKind.Value, deadlineMs, value.Span);
-        Write(name, entry, reportsRestored: isRestored && !_isReported);
-        // A whole key is reported once, and a field that was renewed by itself each time.
-        _isReported |= isRestored && (_restoration == Restoration.Restored || !isFieldRenewed);
+        Write(name, new(Stamp(write.Version), EntryKind.Value, deadlineMs, value.Span), reportsRestored);
         if (write.Field != default)
             WriteFieldDeadline(write);
-        // The deadline of a collection that the majority has emptied would outlast the renewal.
-        if (_wasAbsent && rule is { IsOfCollection: true, DeadlineMs: not 0 } && !rule.HasPassed(context.NowMs)
-            && rule.DeadlineMs != write.Key.Ms && StorageKey.NamesMember(name))
-            Renew(_key!, write.Key, rule.DeadlineMs, isString: false);
-    }
-
-    private bool IsSuperseded(in HeldWrite write)
-    {
-        var name = write.Name.Span;
-        if (!IsLater(Keyspace.NewestVersion(name), write.Version))
-            return false;
-        if (StorageKey.NamesMember(name) || Keyspace.FlushVersion > write.Version
-            || (Keyspace.TryGet(name, out var own) && IsLater(own.Version, write.Version)))
-            return true;
-        // Later removals from a collection do not undo the string that has replaced it.
-        var version = write.Version;
-        return MembersOf(name, member => IsLater(member, version)).Count > 0;
-    }
-
-    private bool IsLater(VersionStamp here, VersionStamp held) =>
-        here > held && !(cutoffs.IsUnseen(held) && cutoffs.IsCopy(here));
-
-    private List<HeldWrite> MembersOf(ReadOnlySpan<byte> key, Func<VersionStamp, bool> isWanted)
-    {
-        var members = new Members(key.ToArray(), contents.Live.TypeOfCollection(key), isWanted);
-        contents.Live.VisitMembers(key, ref members);
-        return members.Found;
+        if (_wasAbsent && StorageKey.NamesMember(name))
+            ReplaceLeftoverDeadline(rule, write.Key);
     }
 
     private void WriteFieldDeadline(in HeldWrite write) => Write(
@@ -235,12 +169,13 @@ internal sealed class Merge(
     private void Delete(in HeldWrite write)
     {
         var name = write.Name.Span;
+        // An earlier merge gave its copies of members new versions, which this tombstone may not outrank.
         if (cutoffs.LastCopyClock > 0 && !StorageKey.NamesMember(name))
-            MembersOf(name, cutoffs.IsCopy).ForEach(member => Delete(member));
+            _precedence.MembersOf(name, cutoffs.IsCopy).ForEach(member => Delete(member));
         var clock = write.Version.Clock;
         if (Keyspace.TryGet(name, out var here) && here.Version.Clock >= clock)
         {
-            if (here.Kind == EntryKind.Deleted || IsLater(here.Version, write.Version))
+            if (here.Kind == EntryKind.Deleted || _precedence.IsLater(here.Version, write.Version))
                 return;
             clock = here.Version.Clock + 1;
         }
@@ -263,19 +198,5 @@ internal sealed class Merge(
         writes.Publish(name, stored, reportsRestored ? entry.Version : replaced);
         if (reportsRestored)
             contents.Conflicts.NoteRestored(EntryRecord.Of(name, entry));
-    }
-
-    private sealed class Members(byte[] owner, KeyType type, Func<VersionStamp, bool> isWanted) : IEntryVisitor
-    {
-        public List<HeldWrite> Found { get; } = [];
-
-        public void Visit(ReadOnlySpan<byte> key, in EntryView entry)
-        {
-            if (!isWanted(entry.Version))
-                return;
-            var parsed = StorageKey.Parse(owner);
-            var name = new StorageKey(parsed.Database, parsed.Key, type, key).ToArray();
-            Found.Add(new(EntryKind.Value, name, entry.Version, entry.Version));
-        }
     }
 }
