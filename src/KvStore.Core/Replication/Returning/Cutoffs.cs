@@ -40,24 +40,18 @@ internal sealed class Cutoffs
         foreach (var (origin, progress) in own)
         {
             var mark = theirs[origin];
-            if (progress.Applied <= mark.Number && (progress.IsClosed || !progress.HoldsBeyond))
+            if (HasAllWrites(mark, progress))
                 continue;
-            ulong?[] exact =
-            [
-                registry.Entries.FirstOrDefault(e => e.Cutoff.Incarnation == origin && MergeReceipt.Of(e) is null)
-                    ?.Cutoff.Clock,
-                !mark.IsClosed ? mark.Clock : mark.Number == 0 ? 0 : ClockOf(backlog, origin, mark.Number),
-                progress.Applied == mark.Number ? progress.Clock : null,
-            ];
+            var exactClock = ExactClock(origin, progress, mark, registry, backlog);
+            var clock = Math.Max(LeastClock(progress, mark), exactClock ?? 0);
             // An old copy collects without the replicas that it never knew. Its deletions are gone, so it cannot merge.
             var isShared = watermark.Collected[origin].Number <= mark.Number;
-            var least = progress.Beyond.Where(range => range.Last <= mark.Number).Select(static range => range.Clock)
-                .Append(progress.Applied <= mark.Number ? progress.Clock : 0)
-                .Append(isShared ? watermark.Clock : 0).Max();
+            if (isShared)
+                clock = Math.Max(clock, watermark.Clock);
             _origins[origin] = (
-                new(mark.Number, Math.Max(least, exact.Max() ?? 0)),
-                new(progress.Applied, progress.Clock),
-                IsExact: isShared && exact.Max() is not null);
+                Seen: new(mark.Number, clock),
+                Own: new(progress.Applied, progress.Clock),
+                IsExact: isShared && exactClock is not null);
         }
     }
 
@@ -112,12 +106,43 @@ internal sealed class Cutoffs
     /// <summary>False if the cutoff of an unseen version is only a lower bound.</summary>
     public bool IsExact(VersionStamp version) => _origins[version.Incarnation].IsExact;
 
-    private static ulong? ClockOf(Backlog backlog, IncarnationId origin, long number)
+    // Writes beyond a gap count only while the origin is open.
+    private static bool HasAllWrites(OriginMark theirs, OriginProgress own) =>
+        own.Applied <= theirs.Number && (own.IsClosed || !own.HoldsBeyond);
+
+    // The clock of the last write that the majority has received; null if none of the three sources knows it.
+    private static ulong? ExactClock(
+        IncarnationId origin, OriginProgress own, OriginMark theirs, ReplicaRegistry registry, Backlog backlog)
     {
-        if (backlog.From(origin, number).FirstOrDefault() is not { } message)
+        var forgotten = registry.Entries
+            .FirstOrDefault(entry => entry.Cutoff.Incarnation == origin && MergeReceipt.Of(entry) is null);
+        ulong?[] clocks =
+        [
+            forgotten?.Cutoff.Clock,
+            ClockOf(theirs, origin, backlog),
+            own.Applied == theirs.Number ? own.Clock : null,
+        ];
+        return clocks.Max();
+    }
+
+    // A lower bound of the cutoff: the highest clock that this replica knows for a number which the majority has.
+    private static ulong LeastClock(OriginProgress own, OriginMark theirs) => own.Beyond
+        .Where(range => range.Last <= theirs.Number)
+        .Select(static range => range.Clock)
+        .Append(own.Applied <= theirs.Number ? own.Clock : 0)
+        .Max();
+
+    // The mark of a closed origin has no real clock, so it is looked up in the backlog.
+    private static ulong? ClockOf(OriginMark mark, IncarnationId origin, Backlog backlog)
+    {
+        if (!mark.IsClosed)
+            return mark.Clock;
+        if (mark.Number == 0)
+            return 0;
+        if (backlog.From(origin, mark.Number).FirstOrDefault() is not { } message)
             return null;
         var records = message.Records.Span;
-        for (var skipped = message.First; skipped < number; skipped++)
+        for (var skipped = message.First; skipped < mark.Number; skipped++)
             EntryRecord.Read(ref records, origin);
         return EntryRecord.Read(ref records, origin).WrittenClock;
     }

@@ -85,9 +85,8 @@ internal sealed class UnreplicatedWrites(ReplicaContext context, Contents conten
         var written = entry.Version with { Clock = entry.WrittenClock };
         if (cutoffs.IsUnseen(written))
             AddUnseen(key, entry, written);
-        else if (entry.IsLapsed && Keyspace.RuleOf(key).Version is var renewal && cutoffs.IsUnseen(renewal)
-            && StorageKey.Parse(key) is { IsExpiry: false, IsFieldDeadline: false })
-            AddSingle(key, entry, renewal);
+        else if (entry.IsLapsed)
+            AddIfExpiredByUnseenRenewal(key, entry);
     }
 
     private static VersionStamp Later(VersionStamp one, VersionStamp other) => one > other ? one : other;
@@ -98,36 +97,58 @@ internal sealed class UnreplicatedWrites(ReplicaContext context, Contents conten
             ? one.Cause.CompareTo(other.Cause)
             : Values[one.Place].Name.Span.SequenceCompareTo(Values[other.Place].Name.Span);
 
+    // The majority has this value, but may lack the deadline that has ended it.
+    private void AddIfExpiredByUnseenRenewal(ReadOnlySpan<byte> name, in EntryView entry)
+    {
+        var renewal = Keyspace.RuleOf(name).Version;
+        if (cutoffs.IsUnseen(renewal) && StorageKey.Parse(name) is { IsExpiry: false, IsFieldDeadline: false })
+            AddSingle(name, entry, renewal);
+    }
+
     private void AddUnseen(ReadOnlySpan<byte> name, in EntryView entry, VersionStamp written)
     {
         var parsed = StorageKey.Parse(name);
-        if (parsed.IsExpiry || (parsed.Collection == KeyType.Chunks && entry.Kind == EntryKind.Value))
-        {
+        var isChangedChunk = parsed.Collection == KeyType.Chunks && entry.Kind == EntryKind.Value;
+        if (parsed.IsExpiry || isChangedChunk)
             NoteWhole(parsed, written);
-        }
         else if (parsed.IsFieldDeadline)
-        {
-            var field = parsed.As(KeyType.Hash).ToArray();
-            if (Keyspace.TryGet(field, out var value) && value.Version < written && !cutoffs.IsUnseen(value.Version))
-                AddSingle(field, value, written);
-        }
+            AddRenewedField(parsed.As(KeyType.Hash).ToArray(), written);
         else if (entry.Kind == EntryKind.Deleted)
-        {
-            // A move backdates its tombstones to their own clock. Their keys live on in another group.
-            if ((ulong)entry.ExpiresAtMs != entry.Version.Clock)
-                Add(Deletions, new(EntryKind.Deleted, name.ToArray(), entry.Version, written));
-        }
-        else if (!parsed.IsMember && contents.Live.TypeOfCollection(name) is not KeyType.None and var type)
-        {
-            // Newer members hide this string, so its only effect is to delete older ones.
-            Add(Deletions, new(EntryKind.Deleted, name.ToArray(), written, written));
-            if (type == KeyType.Chunks)
-                NoteWhole(parsed, written);
-        }
-        else
-        {
+            AddTombstone(name, entry, written);
+        else if (parsed.IsMember)
             AddSingle(name, entry, written);
+        else
+            AddString(name, entry, written);
+    }
+
+    private void AddRenewedField(byte[] field, VersionStamp renewal)
+    {
+        if (!Keyspace.TryGet(field, out var value))
+            return;
+        // A later value does not have this deadline, and the walk finds an unseen value by itself.
+        if (value.Version < renewal && !cutoffs.IsUnseen(value.Version))
+            AddSingle(field, value, renewal);
+    }
+
+    private void AddTombstone(ReadOnlySpan<byte> name, in EntryView entry, VersionStamp written)
+    {
+        // A move backdates its tombstones to their own clock. Their keys live on in another group.
+        if ((ulong)entry.ExpiresAtMs != entry.Version.Clock)
+            Add(Deletions, new(EntryKind.Deleted, name.ToArray(), entry.Version, written));
+    }
+
+    private void AddString(ReadOnlySpan<byte> key, in EntryView entry, VersionStamp written)
+    {
+        var type = contents.Live.TypeOfCollection(key);
+        if (type == KeyType.None)
+        {
+            AddSingle(key, entry, written);
+            return;
         }
+        // Newer members hide this string, so its only effect is to delete older ones.
+        Add(Deletions, new(EntryKind.Deleted, key.ToArray(), written, written));
+        if (type == KeyType.Chunks)
+            NoteWhole(StorageKey.Parse(key), written);
     }
 
     private void NoteWhole(StorageKey name, VersionStamp cause)
@@ -199,8 +220,9 @@ internal sealed class UnreplicatedWrites(ReplicaContext context, Contents conten
 
     private void Add(HeldPages pages, in HeldWrite write)
     {
-        AreExact &= cutoffs.IsExact(write.Cause)
-            && (!cutoffs.IsUnseen(write.Version) || cutoffs.IsExact(write.Version));
+        AreExact &= cutoffs.IsExact(write.Cause);
+        if (cutoffs.IsUnseen(write.Version))
+            AreExact &= cutoffs.IsExact(write.Version);
         OutlineBytes += BytesPerWrite + write.Name.Length + write.Stored.Length;
         if (Fits)
             pages.Add(write);
