@@ -21,45 +21,6 @@ namespace KvStore.Core.Replication.Returning;
 // A return that does not fit into memory is set aside. If the pages would not fit, the file is written from the old
 // keyspace. If the outline does not fit, the file gets that whole keyspace.
 
-/// <summary>The writes that a replica had and the majority lacked, when it learned that it was forgotten.</summary>
-public sealed class HeldReturn
-{
-    internal HeldReturn(ReturnItem item, HeldPages pages) => (Item, Pages) = (item, pages);
-
-    /// <summary>Its identity and state.</summary>
-    public ReturnItem Item { get; internal set; }
-
-    /// <summary>The size of its logged writes.</summary>
-    public long Bytes => Pages.Bytes;
-
-    /// <summary>True once a snapshot has made the copy of its values begin again.</summary>
-    internal bool IsCopyRepeated { get; set; }
-
-    /// <summary>Empty while it <see cref="IsInKeyspace"/>.</summary>
-    internal HeldPages Pages { get; set; }
-
-    /// <summary>True while only the old keyspace has the values.</summary>
-    internal bool IsInKeyspace => Item.Pages == ReturnItem.InKeyspace;
-
-    /// <summary>Its writes while it <see cref="IsInKeyspace"/>. After a restart they must be found again.</summary>
-    internal IEnumerable<HeldWrite>? Outline { get; set; }
-
-    /// <summary>The memory of that.</summary>
-    internal long OutlineBytes { get; set; }
-
-    /// <summary>True if its values are set aside straight from the old keyspace, since a copy would not fit.</summary>
-    internal bool IsTooLarge { get; init; }
-
-    internal IEnumerable<HeldWrite> Writes => Outline ?? Pages.Writes;
-
-    internal bool IsLogged => Item.Obstacle != MergeObstacle.OldProtocol;
-
-    /// <summary>True while the values have yet to be copied into the log.</summary>
-    internal bool NeedsCopy => IsInKeyspace && IsLogged && !IsTooLarge;
-
-    internal IEnumerable<LogItem> Items => IsLogged ? Pages.Items.Append(Item) : [];
-}
-
 /// <summary>
 /// Keeps the unfinished returns of a replica in memory and in its log, oldest first. There are several only if it is
 /// forgotten again, or its owner cannot write their files.
@@ -101,6 +62,12 @@ internal sealed class HeldReturns(ReplicaContext context, HeldStorage storage, L
     /// <summary>False if nothing can be set aside.</summary>
     public bool HasFolder => context.Settings.Durable || context.Settings.HasSetAsideFolder;
 
+    /// <summary>
+    /// True if writes that do not fit into memory are set aside. With a log they are not, because their values are on
+    /// disk, and a restart with more memory can still merge them.
+    /// </summary>
+    public bool SetsAsideForMemory => context.Settings is { Durable: false, HasSetAsideFolder: true };
+
     public HeldReturn? Find(ReplicaId id) => _all.Find(held => held.Item.Id == id);
 
     /// <summary>The items of all returns as they are now. A cold page is read when its turn comes.</summary>
@@ -132,7 +99,7 @@ internal sealed class HeldReturns(ReplicaContext context, HeldStorage storage, L
             Add(new(item with { Pages = pages.Count }, pages));
             return;
         }
-        var isTooLarge = !context.Settings.Durable && HasFolder && !memory.Fits(payloadBytes + (2 * outlineBytes));
+        var isTooLarge = SetsAsideForMemory && !memory.Fits(payloadBytes + (2 * outlineBytes));
         Add(new(inKeyspace, new()) { Outline = writes, OutlineBytes = outlineBytes, IsTooLarge = isTooLarge });
     }
 
@@ -162,8 +129,9 @@ internal sealed class HeldReturns(ReplicaContext context, HeldStorage storage, L
             _ => true,
         };
         CorruptStateException.ThrowUnless(isAllowed, "Held writes were merged again, or released too early.");
-        var hasFile = held.Item.Pages > 0 && HasFolder;
-        Update(held, held.Item with { Phase = phase == ReturnPhase.Saving && !hasFile ? ReturnPhase.Done : phase });
+        if (phase == ReturnPhase.Saving && !CanSave(held.Item.Pages))
+            phase = ReturnPhase.Done;
+        Update(held, held.Item with { Phase = phase });
         if (held.IsLogged)
             Log([held.Item]);
     }
@@ -181,7 +149,10 @@ internal sealed class HeldReturns(ReplicaContext context, HeldStorage storage, L
     public bool TrySetAsidePart(HeldReturn held, IReadOnlyList<HeldWrite> writes)
     {
         var id = new ReplicaId(held.Item.Id.Value ^ PartBit);
-        if (writes.Count == 0 || !HasFolder || Find(id) is not null)
+        if (!CanSave(writes.Count))
+            return true;
+        // An earlier attempt at this merge has already set them aside.
+        if (Find(id) is not null)
             return true;
         if (TryCopy(id, writes) is not { } pages)
             return false;
@@ -201,19 +172,35 @@ internal sealed class HeldReturns(ReplicaContext context, HeldStorage storage, L
         Account();
     }
 
-    // Pages are missing only if the operator has accepted damage.
     public void Restore(ReturnItem item)
     {
-        var pages = item.Pages is 0 or ReturnItem.InKeyspace ? new() : item.Pages == _restored.Count ? _restored : null;
+        var pages = RestoredPagesOf(item);
         _restored = new();
-        if (Find(item.Id) is null && pages is not null)
-            _all.Add(new(item, pages));
-        if (Find(item.Id) is not { } held)
-            return;
-        if (held.IsInKeyspace && pages is not null)
-            (held.Pages, held.Item) = (pages, item);
-        Update(held, item with { Pages = held.Item.Pages });
+        if (pages is not null)
+            Adopt(item, pages);
+        if (Find(item.Id) is { } held)
+            Update(held, item with { Pages = held.Item.Pages });
     }
+
+    // Null if the item only changes the state of a known return, or if the operator has accepted the loss of its pages.
+    private HeldPages? RestoredPagesOf(ReturnItem item)
+    {
+        if (item.Pages is 0 or ReturnItem.InKeyspace)
+            return new();
+        return item.Pages == _restored.Count ? _restored : null;
+    }
+
+    // Replayed pages either begin a return, or complete the copy of one whose values were still in the keyspace.
+    private void Adopt(ReturnItem item, HeldPages pages)
+    {
+        if (Find(item.Id) is not { } held)
+            _all.Add(new(item, pages));
+        else if (held.IsInKeyspace)
+            (held.Pages, held.Item) = (pages, item);
+    }
+
+    // A backup needs at least one page or write, and a folder for its file.
+    private bool CanSave(int count) => count > 0 && HasFolder;
 
     private void Account()
     {
@@ -223,7 +210,8 @@ internal sealed class HeldReturns(ReplicaContext context, HeldStorage storage, L
 
     private void Keep(HeldReturn held)
     {
-        if (!context.Settings.Durable && _all.Count >= MaxUnsaved && Unsaved is { } oldest)
+        var isFull = !context.Settings.Durable && _all.Count >= MaxUnsaved;
+        if (isFull && Unsaved is { } oldest)
             Enter(oldest, ReturnPhase.Done);
         _all.Add(held);
     }

@@ -4,7 +4,7 @@ namespace KvStore.Core.Replication.Returning;
 /// Finds the clock above which a merge must stamp its writes, so that no replica takes them for collected ones. The
 /// peers' reports give the lowest such clock. Without all of them, only the present clock is safe.
 /// </summary>
-internal sealed class MergeFloor(ReplicaContext context, Peers peers, Origins origins)
+internal sealed class MergeFloor(ReplicaContext context, Peers peers, Origins origins, ReturnMajority majority)
 {
     private long? _waitsSinceMs;
 
@@ -26,26 +26,27 @@ internal sealed class MergeFloor(ReplicaContext context, Peers peers, Origins or
             .Append(context.Watermark.Clock).Append(stampedClock).Max();
     }
 
-    // It reports a registry only once that is synced, but sends its receipts at once.
+    // A peer with a slow disk reports a registry late, because it must sync it first. It still sends receipts at once.
     private static bool IsSlow(Peer peer) => peer.Health.Disk is { Condition: not DiskCondition.Quick };
 
     private long PatienceMs(bool hasAllReports)
     {
         if (peers.All.Where(MayMergeFirst).Any(peer => !IsDeaf(peer)))
             return context.Settings.SilenceMs;
-        return !hasAllReports && MayAllReportSoon() ? context.Settings.RequestTimeoutMs : 0;
+        if (hasAllReports)
+            return 0;
+        return MayAllReportSoon() ? context.Settings.RequestTimeoutMs : 0;
     }
 
     private bool MayAllReportSoon()
     {
         if (peers.All.Any(IsDeaf) || peers.All.Any(IsSlow))
             return false;
-        return peers.Registry.Current
-            .Where(entry => entry.Complete && entry.ReplicaId != context.Identity.ReplicaId)
-            .All(entry => peers.Find(entry.Incarnation) is { IsHeard: true });
+        return majority.MembersIn(peers.Registry)
+            .TrueForAll(member => peers.Find(member.Incarnation) is { IsHeard: true });
     }
 
-    // It hears none of those that have this registry, so it is as far from agreeing as a silent peer.
+    // The peer hears no replica that has this registry, so it will agree no sooner than a silent peer would.
     private bool IsDeaf(Peer peer)
     {
         if (peers.Registrations.ReportOf(peer.ReplicaId)?.Status.Unheard is not { Count: > 0 } unheard)
@@ -69,7 +70,7 @@ internal sealed class MergeFloor(ReplicaContext context, Peers peers, Origins or
         return !entry.Complete || RegisteredReplica.ByAge.Compare(entry, own) < 0;
     }
 
-    // Its receipt is in a registry that has yet to arrive, or the writes that it names are still missing.
+    // The peer's receipt is in a registry that has yet to arrive, or the writes that it names are still missing.
     private bool MayHaveMergedUnseen(Peer peer)
     {
         if (!peers.Registrations.IsAgreed(peer.Replica) && !IsSlow(peer))

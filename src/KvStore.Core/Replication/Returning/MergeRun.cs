@@ -66,7 +66,7 @@ internal sealed class MergeRun(Merge merge, HeldKeys keys, bool mayBeAtomic, lon
         }
     }
 
-    // First, since a write can't be taken back.
+    // All values are read before the first is merged, because a write can't be taken back if a later read fails.
     private Dictionary<HeldStub, ReadOnlyMemory<byte>>? TryLoadSlice()
     {
         var values = new Dictionary<HeldStub, ReadOnlyMemory<byte>>();
