@@ -67,9 +67,7 @@ internal sealed class ChangedKeys(Contents contents, KeyRegion region, DeferredD
         }
         var transfer = node.Value;
         Count(node, -1);
-        // The key's own entry, or a deadline that its members were sent with, may change every member.
-        if (!StorageKey.NamesMember(name) || (StorageKey.NamesExpiry(name) && !deferred.Contains(key))
-            || (transfer.TryAdd(name, valueBytes) && IsCheaperWhole(transfer)))
+        if (MayChangeEveryMember(name, key) || (transfer.TryAdd(name, valueBytes) && IsCheaperWhole(transfer)))
             transfer.MakeWhole();
         Count(node, +1);
         _unmeasured.Add(node);
@@ -123,8 +121,16 @@ internal sealed class ChangedKeys(Contents contents, KeyRegion region, DeferredD
 
     private ReadOnlySpan<byte> OwnerOf(ReadOnlySpan<byte> name) => StorageKey.Parse(name).Owner.In(ref _owner);
 
-    private bool IsCheaperWhole(KeyTransfer transfer) => transfer.Members % MembersPerComparison == 0
-        && (_nameBytes + transfer.NameBytes > MaxNameBytes / 2 || transfer.Bytes > SizeOf(transfer.Key));
+    // The key's own entry, or a deadline that its members were sent with, may change every member.
+    private bool MayChangeEveryMember(ReadOnlySpan<byte> name, ReadOnlySpan<byte> key) =>
+        !StorageKey.NamesMember(name) || (StorageKey.NamesExpiry(name) && !deferred.Contains(key));
+
+    private bool IsCheaperWhole(KeyTransfer transfer)
+    {
+        if (transfer.Members % MembersPerComparison != 0)
+            return false;
+        return _nameBytes + transfer.NameBytes > MaxNameBytes / 2 || transfer.Bytes > SizeOf(transfer.Key);
+    }
 
     private long SizeOf(byte[] key) => contents.Keyspace.TryMeasure(key, nowMs: 0, out var usage) ? usage.Bytes : 0;
 

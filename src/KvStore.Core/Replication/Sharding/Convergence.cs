@@ -81,7 +81,9 @@ internal sealed class Convergence(SlotMove move, MoveParts parts, RangeReader re
     private void Announce(bool holdsAll)
     {
         var state = (holdsAll, _keys.Count);
-        if (state == _sent && (state == (false, 0) || _context.RunningMs < _repeatAtMs))
+        // A hold lapses unless it is repeated, so its end needs no repeat.
+        var isRepeatDue = state != (false, 0) && _context.RunningMs >= _repeatAtMs;
+        if (state == _sent && !isRepeatDue)
             return;
         (_sent, _repeatAtMs) = (state, _context.RunningMs + _context.Settings.StatusIntervalMs);
         var hold = new MoveHold(move.Attempt, holdsAll, [.. _keys]);

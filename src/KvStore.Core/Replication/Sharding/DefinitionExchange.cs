@@ -14,10 +14,18 @@ internal sealed class DefinitionExchange(
     private bool _hasHeardServingNode;
 
     /// <summary>False while this replica must not begin to serve, because it may have missed a change.</summary>
-    public bool IsCurrent => !definitions.AwaitsIndexes
-        && (store.Map.Lineage == 0
-            || _hasHeardServingNode
-            || (!directory.AwaitsOtherGroups && !directory.Heard.Any(Differs)));
+    public bool IsCurrent
+    {
+        get
+        {
+            if (definitions.AwaitsIndexes)
+                return false;
+            // Nothing is exchanged before the first map, and a serving node has every change.
+            if (store.Map.Lineage == 0 || _hasHeardServingNode)
+                return true;
+            return !directory.AwaitsOtherGroups && !directory.Heard.Any(Differs);
+        }
+    }
 
     /// <summary>True if users or libraries were created here, which must not be lost to another cluster.</summary>
     public bool HasContents => definitions.Current.HasContents;

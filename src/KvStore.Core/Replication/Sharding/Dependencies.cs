@@ -43,7 +43,7 @@ public sealed class Dependencies
                 continue;
             if (group != _context.Settings.Group.Name)
                 _context.ForeignWrites.Merge(origin, mark.Number);
-            else if (_causality.Lacks(origin, mark.Number) && (node is null || _directory.Heard.Contains(node)))
+            else if (_causality.Lacks(origin, mark.Number) && MayStillArrive(node))
                 (lacking ??= []).Add(new(origin, mark));
         }
 
@@ -74,4 +74,7 @@ public sealed class Dependencies
         if (_overdue is not null && Learn(_overdue).Count == 0)
             _overdue = null;
     }
+
+    // The writes of a silent node may be lost with it. Commits have no node, and are stored by a majority.
+    private bool MayStillArrive(NodeHeartbeat? writer) => writer is null || _directory.Heard.Contains(writer);
 }

@@ -86,10 +86,16 @@ internal sealed class GroupBarrier(
         return true;
     }
 
-    private bool IsMissing(RegisteredReplica entry) =>
-        entry.ReplicaId != context.Identity.ReplicaId
-        && !(registrations.ReportOf(entry.ReplicaId) is { Status.Ready: true } report
-            && report.Status.Replica == entry.Incarnation
-            && peers.Find(entry.Incarnation) is { Health.IsStuck: false }
-            && context.ElapsedMs - report.ReceivedMs < context.Times.TimeoutMs);
+    private bool IsMissing(RegisteredReplica entry)
+    {
+        if (entry.ReplicaId == context.Identity.ReplicaId)
+            return false;
+        if (registrations.ReportOf(entry.ReplicaId) is not { Status.Ready: true } report)
+            return true;
+        // The report of another process says nothing about the one that is registered.
+        if (report.Status.Replica != entry.Incarnation)
+            return true;
+        return peers.Find(entry.Incarnation) is not { Health.IsStuck: false }
+            || context.ElapsedMs - report.ReceivedMs >= context.Times.TimeoutMs;
+    }
 }

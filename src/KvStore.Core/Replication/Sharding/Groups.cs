@@ -50,8 +50,8 @@ public sealed class Groups
 
     internal NodeDirectory Directory => _directory;
 
-    /// <summary>A group that cannot make the first map waits for it, because the users come with it.</summary>
-    internal bool IsMapCurrent => _intake.IsCurrent && (Map.Epoch > 0 || Name == SlotMap.DefaultGroup || MayFound);
+    /// <summary>False while this replica must not begin to serve, because it may lack the cluster's map.</summary>
+    internal bool IsMapCurrent => _intake.IsCurrent && !AwaitsFirstMap;
 
     /// <summary>True if the cluster has a slot map, and this replica's group owns nothing in it.</summary>
     internal bool IsNewGroup => Map.Epoch > 0 && Map[Name].Owned.IsEmpty && _intake.IsCurrent;
@@ -145,13 +145,15 @@ public sealed class Groups
     private bool RenewsMap =>
         _store.HasLostVotes && _context.Leader.IsEligible && Map.Acceptors.Contains(_context.Identity.ReplicaId);
 
+    // A group that cannot make the first map waits for it, because the users come with it.
+    private bool AwaitsFirstMap => Map.Epoch == 0 && Name != SlotMap.DefaultGroup && !MayFound;
+
     // Once all are known to have no map, the default group makes the first one, or else the group of the first seed.
-    private bool MayFound =>
-        _directory.Others.All(static n => n.Epoch == 0)
-        && _directory.ForeignMembers.All(m => _directory.Others.Any(n => n.Member == m.Member))
-        && (Name == SlotMap.DefaultGroup
-            || (_directory.ForeignMembers.All(static m => m.Group != SlotMap.DefaultGroup)
-                && _directory.Others.Append(Self).Any(n => n.Group == Name && n.Is(NodeTraits.Founder))));
+    private bool MayFound => _directory.AreAllWithoutMap && (Name == SlotMap.DefaultGroup || ReplacesDefaultGroup);
+
+    private bool ReplacesDefaultGroup =>
+        _directory.ForeignMembers.All(static m => m.Group != SlotMap.DefaultGroup)
+        && _directory.Others.Append(Self).Any(n => n.Group == Name && n.Is(NodeTraits.Founder));
 
     /// <summary>Whether this group owns a storage key.</summary>
     public bool Owns(ReadOnlySpan<byte> name) => !IsRouting || Owned.Contains(Map.Pins.PlaceOf(name));
@@ -225,17 +227,13 @@ public sealed class Groups
     {
         _mover.ClaimRoom();
         if (message is GroupMessage ofGroups)
-        {
             Handle(ofGroups);
-            if (IsActive && message is not (SlotChunk or SlotChunkAck))
-                Decide();
-            else if (IsActive)
-                Update();
-        }
-        else if (IsActive && (message is ReplicaStatus || _barrier.AwaitsMutations))
-        {
+        if (!IsActive)
+            return;
+        if (message is GroupMessage and not (SlotChunk or SlotChunkAck))
+            Decide();
+        else if (message is SlotChunk or SlotChunkAck or ReplicaStatus || _barrier.AwaitsMutations)
             Update();
-        }
     }
 
     /// <summary>Does a slice of a move, and reacts to a sync. Its writes are published by the same flush.</summary>
@@ -282,8 +280,9 @@ public sealed class Groups
             if (!IsRebalancer && !RenewsMap)
                 continue;
             NodeHeartbeat[] live = [.. Present];
-            var wanted = (IsRebalancer ? _rebalancer.Next(Map, live) : null)
-                ?? (RenewsMap ? Map with { Epoch = Map.Epoch + 1 } : null);
+            var wanted = IsRebalancer ? _rebalancer.Next(Map, live) : null;
+            if (wanted is null && RenewsMap)
+                wanted = Map with { Epoch = Map.Epoch + 1 };
             // During a move the next epoch is prepared in advance, which shortens the fence.
             if (wanted is not null || Map.Move is not null)
                 _proposer.Propose(wanted, live);

@@ -62,14 +62,14 @@ internal sealed class Heartbeats(
     }
 
     private NodeTraits Traits =>
-        (parts.Context.Stage.IsServing ? NodeTraits.Serving : NodeTraits.None)
-        | (_context.Leader.IsEligible ? NodeTraits.Eligible : NodeTraits.None)
-        | (_context.Leader.IsActive ? NodeTraits.Leader : NodeTraits.None)
-        | (Votes(_context.Identity.ReplicaId) ? NodeTraits.Voter : NodeTraits.None)
-        | (parts.Store.Map.HasMoved ? NodeTraits.HasMoved : NodeTraits.None)
-        | (parts.Store.HasLostVotes ? NodeTraits.HasLostVotes : NodeTraits.None)
-        | (parts.Context.Stage.IsRecovering ? NodeTraits.Recovering : NodeTraits.None)
-        | (_context.Settings.Group.IsFounder ? NodeTraits.Founder : NodeTraits.None);
+        TraitIf(parts.Context.Stage.IsServing, NodeTraits.Serving)
+        | TraitIf(_context.Leader.IsEligible, NodeTraits.Eligible)
+        | TraitIf(_context.Leader.IsActive, NodeTraits.Leader)
+        | TraitIf(Votes(_context.Identity.ReplicaId), NodeTraits.Voter)
+        | TraitIf(parts.Store.Map.HasMoved, NodeTraits.HasMoved)
+        | TraitIf(parts.Store.HasLostVotes, NodeTraits.HasLostVotes)
+        | TraitIf(parts.Context.Stage.IsRecovering, NodeTraits.Recovering)
+        | TraitIf(_context.Settings.Group.IsFounder, NodeTraits.Founder);
 
     /// <summary>The heartbeat of a peer that sends none, because the cluster has only one group.</summary>
     public NodeHeartbeat Of(Peer peer) => Current with
@@ -81,10 +81,10 @@ internal sealed class Heartbeats(
         Zone = "",
         Gateway = peer.Gateway,
         Protocol = peer.Protocol,
-        Traits = (peer.Ready ? NodeTraits.Serving : NodeTraits.None)
-            | (peer.Leader.IsEligible ? NodeTraits.Eligible : NodeTraits.None)
-            | (peer.Leader.IsActive ? NodeTraits.Leader : NodeTraits.None)
-            | (Votes(peer.ReplicaId) ? NodeTraits.Voter : NodeTraits.None),
+        Traits = TraitIf(peer.Ready, NodeTraits.Serving)
+            | TraitIf(peer.Leader.IsEligible, NodeTraits.Eligible)
+            | TraitIf(peer.Leader.IsActive, NodeTraits.Leader)
+            | TraitIf(Votes(peer.ReplicaId), NodeTraits.Voter),
     };
 
     /// <summary>Has the heartbeat sent with the next <see cref="SendIfDue"/>.</summary>
@@ -106,6 +106,8 @@ internal sealed class Heartbeats(
             && parts.Directory.Others.All(node => node.Protocol.Newest >= heartbeat.SinceProtocol);
         _context.Outbox.Announce(isReadable ? heartbeat : heartbeat.ForOlderNodes());
     }
+
+    private static NodeTraits TraitIf(bool applies, NodeTraits trait) => applies ? trait : NodeTraits.None;
 
     private long KeysOfPin(int pin) => parts.Contents.Keyspace.KeysIn(KeyRegion.Of(pin, parts.Store.Owned[pin]));
 

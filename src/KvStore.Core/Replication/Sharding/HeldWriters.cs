@@ -20,15 +20,17 @@ public sealed class HeldWriters
     internal HeldWriters(ReplicaContext context, MapStore store) => (_context, _store) = (context, store);
 
     /// <summary>The hold that is in force; null if there is none.</summary>
-    public MoveHold? Current =>
-        _store.Map.Move is { DroppedBy: null } move && move.Attempt == _hold?.Attempt && _context.RunningMs < _untilMs
-            ? _hold
-            : null;
+    public MoveHold? Current => IsOfRunningMove && _context.RunningMs < _untilMs ? _hold : null;
+
+    private bool IsOfRunningMove => _store.Map.Move is { DroppedBy: null } move && move.Attempt == _hold?.Attempt;
 
     /// <summary>Whether a command that writes and names this key should wait.</summary>
-    public bool Holds(int database, ReadOnlySpan<byte> key) =>
-        Current is { } hold && _store.Map.Move!.Region.Contains(_store.Map.Pins.PlaceOf(database, key))
-        && (hold.HoldsAll || hold.Keys.Contains(MoveHold.HashOf(new StorageKey(database, key).In(ref _name))));
+    public bool Holds(int database, ReadOnlySpan<byte> key)
+    {
+        if (Current is not { } hold || !_store.Map.Move!.Region.Contains(_store.Map.Pins.PlaceOf(database, key)))
+            return false;
+        return hold.HoldsAll || hold.Keys.Contains(MoveHold.HashOf(new StorageKey(database, key).In(ref _name)));
+    }
 
     internal void OnHold(MoveHold hold) => (_hold, _untilMs) = (hold, _context.RunningMs + LeaseMs);
 }

@@ -25,13 +25,27 @@ internal sealed class MapIntake(
     /// False while this replica must not begin to serve, because it may not know a fence that its donor knows, that
     /// the cluster has other groups, or the cluster's users.
     /// </summary>
-    public bool IsCurrent =>
-        !peers.Serving().Any(p => p.MapEpoch > store.Map.Epoch)
-        && (peers.Registrations.ReportOf(peers.Registrations.Donor)?.Status.MapEpoch ?? 0) <= store.Map.Epoch
-        && (store.Map.Epoch > 0 || !directory.AwaitsHeartbeats)
-        && definitions.IsCurrent
-        && (!peers.Registrations.Vote.IsDamaged || HasWitness)
-        && (Stranger is not null || !directory.Heard.Any(IsNewer));
+    public bool IsCurrent
+    {
+        get
+        {
+            if (IsBehindOwnGroup)
+                return false;
+            // Without a map, only the heartbeats of the other groups can show that the cluster has one.
+            if (store.Map.Epoch == 0 && directory.AwaitsHeartbeats)
+                return false;
+            if (!definitions.IsCurrent)
+                return false;
+            if (peers.Registrations.Vote.IsDamaged && !HasWitness)
+                return false;
+            // The map of another cluster is never adopted, so waiting for it would not end.
+            return Stranger is not null || !directory.Heard.Any(IsNewer);
+        }
+    }
+
+    private bool IsBehindOwnGroup =>
+        peers.Serving().Any(p => p.MapEpoch > store.Map.Epoch)
+        || peers.Registrations.ReportOf(peers.Registrations.Donor)?.Status.MapEpoch > store.Map.Epoch;
 
     // A damaged log may lack a fence that this replica acknowledged. Each undamaged peer of that time has it, and a
     // group that received the slots has a later map.
@@ -42,23 +56,25 @@ internal sealed class MapIntake(
             var own = context.Settings.Group.Name;
             var heard = directory.Heard.Where(static c => !c.Is(NodeTraits.Recovering))
                 .ToLookup(static c => c.Group, StringComparer.Ordinal);
-            return heard[own].Any(c => c.Is(NodeTraits.Serving) || IsIntact(c))
-                || store.Map.Groups.Select(static g => g.Name)
-                    .Concat(directory.ForeignMembers.Select(static m => m.Group))
-                    .All(group => group == own || group == SlotMap.SpareGroup || heard.Contains(group));
+            if (heard[own].Any(c => c.Is(NodeTraits.Serving) || IsIntact(c)))
+                return true;
+            return store.Map.Groups.Select(static g => g.Name)
+                .Concat(directory.ForeignMembers.Select(static m => m.Group))
+                .Where(group => group != own && group != SlotMap.SpareGroup)
+                .All(heard.Contains);
 
             bool IsIntact(NodeHeartbeat peer) =>
                 !peer.Is(NodeTraits.HasLostVotes) && peers.Registry.Find(peer.ReplicaId) is { Complete: true };
         }
     }
 
-    // It has nothing to lose, and the group that made its map is gone or has joined another cluster.
-    private bool IsOrphan =>
-        store.Owned.IsEmpty
-        && contents.Keyspace.Count == 0
-        && store.Map.FirstGroup != context.Settings.Group.Name
-        && !directory.Heard.Any(node => node.Group == store.Map.FirstGroup
-            && node.Lineage == store.Map.Lineage);
+    // An orphan has nothing to lose, and nobody who could continue its map.
+    private bool IsOrphan => store.Owned.IsEmpty && contents.Keyspace.Count == 0 && IsFirstGroupGone;
+
+    // A first group that has joined another cluster counts as gone too.
+    private bool IsFirstGroupGone =>
+        store.Map.FirstGroup != context.Settings.Group.Name
+        && !directory.Heard.Any(node => node.Group == store.Map.FirstGroup && node.Lineage == store.Map.Lineage);
 
     /// <summary>Fetches the sender's map if it is newer. False if the sender belongs to another cluster.</summary>
     public bool OnHeartbeat(NodeHeartbeat heartbeat)
@@ -101,11 +117,15 @@ internal sealed class MapIntake(
         store.Adopt(map);
     }
 
-    // A map that neither this replica nor its peers have made would hide the keys and replace the users that it has.
-    private bool WouldLoseData(SlotMap map) => !store.Owned.IsEmpty && context.Stage.IsComplete
-        && (contents.Keyspace.Count > 0 || definitions.HasContents)
-        && !definitions.HasFounded(map)
-        && !IsOfPeers(map);
+    private bool WouldLoseData(SlotMap map)
+    {
+        if (store.Owned.IsEmpty || !context.Stage.IsComplete)
+            return false;
+        if (contents.Keyspace.Count == 0 && !definitions.HasContents)
+            return false;
+        // A map that neither this replica nor its peers have made would hide its keys and replace its users.
+        return !definitions.HasFounded(map) && !IsOfPeers(map);
+    }
 
     private bool IsOfPeers(SlotMap map) => peers.Serving().Any(p => directory.Find(p.Replica)?.Lineage == map.Lineage);
 
@@ -122,7 +142,10 @@ internal sealed class MapIntake(
         // A replica that loads its keys from a peer takes that peer's map too.
         if (!context.Stage.IsComplete && peers.Serving().Any(p => p.Replica == sender))
             return true;
+        if (epoch < own.Epoch)
+            return false;
         // A first group that started empty and alone has made a map that only repeats the initial one.
-        return epoch >= own.Epoch && (IsOrphan || (hasMoved && !own.HasMoved && own.Move is null));
+        var repeatsInitialMap = own is { HasMoved: false, Move: null };
+        return IsOrphan || (hasMoved && repeatsInitialMap);
     }
 }

@@ -37,7 +37,9 @@ internal sealed class MapProposer(
             return;
         _highestRound = Math.Max(_highestRound, answer.Vote.Promised.Clock);
         _isOutbid |= answer.Vote.Promised > _proposal.Ballot;
-        if (answer.HasLostVotes && registrations.Registry.Find(answer.Acceptor) is not null)
+        if (registrations.Registry.Find(answer.Acceptor) is null)
+            return;
+        if (answer.HasLostVotes)
             _damaged.Add(answer.Acceptor);
         // The acceptor may have voted in a database that it has left since.
         var vote = store.IsForeign(answer.Vote.Value, registrations.Registry)
@@ -45,7 +47,6 @@ internal sealed class MapProposer(
             : answer.Vote;
         // A late promise must not replace the same acceptor's acceptance.
         if (answer.Vote.Promised == _proposal.Ballot
-            && registrations.Registry.Find(answer.Acceptor) is not null
             && _votes.GetValueOrDefault(answer.Acceptor)?.Accepted != _proposal.Ballot)
             _votes[answer.Acceptor] = vote;
     }
@@ -56,14 +57,8 @@ internal sealed class MapProposer(
     public void Propose(SlotMap? wanted, IReadOnlyList<NodeHeartbeat> nodes)
     {
         var map = store.Map;
-        _isMapNewest = nodes.All(n => n.Epoch <= map.Epoch)
-            && map.Groups.All(g => map.Epoch == 0 || !MayOwnSlots(g)
-                || nodes.Any(n => n.Group == g.Name && !n.Is(NodeTraits.Recovering)));
-        if (_proposal is null
-            || _proposal.Epoch != map.Epoch + 1
-            || _proposal.Lineage != map.Lineage
-            || _proposal.Ballot.Incarnation != context.Identity.Incarnation
-            || (context.ElapsedMs >= _repeatAtMs && _isOutbid))
+        _isMapNewest = nodes.All(n => n.Epoch <= map.Epoch) && AreAllOwnersHeard(map, nodes);
+        if (_proposal is null || NeedsNewBallot(_proposal, map))
         {
             _votes.Clear();
             _damaged.Clear();
@@ -87,6 +82,24 @@ internal sealed class MapProposer(
                 store.NoteNextUndecided();
             Send(_proposal with { Value = chosen });
         }
+    }
+
+    private bool NeedsNewBallot(MapProposal proposal, SlotMap map)
+    {
+        var isForNextMap = proposal.Epoch == map.Epoch + 1 && proposal.Lineage == map.Lineage;
+        if (!isForNextMap || proposal.Ballot.Incarnation != context.Identity.Incarnation)
+            return true;
+        // The pause gives the proposer of the higher ballot time to finish.
+        return _isOutbid && context.ElapsedMs >= _repeatAtMs;
+    }
+
+    private bool AreAllOwnersHeard(SlotMap map, IReadOnlyList<NodeHeartbeat> nodes)
+    {
+        // The initial map names the default group, whether the cluster has one or not.
+        if (map.Epoch == 0)
+            return true;
+        return map.Groups.Where(MayOwnSlots)
+            .All(group => nodes.Any(n => n.Group == group.Name && !n.Is(NodeTraits.Recovering)));
     }
 
     // If every acceptor has lost its votes, a group may have received slots in an epoch that none of them remembers.

@@ -31,7 +31,9 @@ internal sealed class MapStore(ReplicaContext context, Contents contents)
     public bool IsDurable => _changes.Synced == _changes.Written;
 
     /// <summary>What a snapshot must contain; null if there is nothing.</summary>
-    public SlotMapItem? Item => Map.Epoch == 0 && Vote.Epoch == 0 && !HasLostVotes ? null : Stored;
+    public SlotMapItem? Item => IsInitial ? null : Stored;
+
+    private bool IsInitial => Map.Epoch == 0 && Vote.Epoch == 0 && !HasLostVotes;
 
     private SlotMapItem Stored => new(Map, HasLostVotes ? Vote with { Epoch = LostVotesMark } : Vote);
 

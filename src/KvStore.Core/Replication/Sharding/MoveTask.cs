@@ -19,8 +19,7 @@ internal sealed record MoveParts(
     public bool HadRoom { get; set; }
 
     /// <summary>Whether a slice may be written now.</summary>
-    public bool MayWrite =>
-        (HadRoom || !Stream.Window.IsFull) && Context.Leader.IsEligible && Context.Reservation.MayStamp;
+    public bool MayWrite => HasTurn && Context.Leader.IsEligible && Context.Reservation.MayStamp;
 
     public GroupBarrier Barrier { get; } =
         new(Context, Peers.Registrations, Peers, Stream.Origins, Tail, Stream.Causality);
@@ -30,6 +29,8 @@ internal sealed record MoveParts(
     public MapStore Store { get; } = new(Context, Contents);
 
     public HeldWriters HeldWriters => field ??= new(Context, Store);
+
+    private bool HasTurn => HadRoom || !Stream.Window.IsFull;
 }
 
 /// <summary>This replica's part in one attempt of a move. It ends when the map no longer gives it that part.</summary>

@@ -52,6 +52,8 @@ internal sealed class Mover(MoveParts parts)
 
     public bool HasWork => _task is { HasWork: true };
 
+    private IncarnationId Self => parts.Context.Identity.Incarnation;
+
     public void OnChunk(SlotChunk chunk)
     {
         if (_task is SlotImporter importer && importer.Move.Attempt == chunk.Attempt)
@@ -67,7 +69,7 @@ internal sealed class Mover(MoveParts parts)
     public void Settle()
     {
         var move = parts.Context.Stage.IsServing ? parts.Store.Map.Move : null;
-        if (_task is not null && (_task.Move.Attempt != move?.Attempt || !StillHas(_task, move)))
+        if (_task is not null && !StillHas(_task, move))
         {
             _task.End();
             _task = null;
@@ -90,25 +92,31 @@ internal sealed class Mover(MoveParts parts)
         parts.Stream.PublishPending();
     }
 
-    private bool StillHas(MoveTask task, SlotMove move) => task switch
+    private bool StillHas(MoveTask task, SlotMove? move)
     {
-        // After a fork, another map may use the same attempt for other ranges.
-        SlotDropper => IsDropper(move) && task.Move.Region == move.Region
-            && task.Pins.HasSameKeys(parts.Store.Map.Pins),
-        _ => move.DroppedBy is null && parts.Context.Identity.Incarnation is var self
-            && (move.Sender == self || move.Importer == self),
-    };
+        if (move is null || move.Attempt != task.Move.Attempt)
+            return false;
+        if (task is SlotDropper)
+            return IsDropper(move) && HasSameKeys(task, move);
+        return move.DroppedBy is null && (move.Sender == Self || move.Importer == Self);
+    }
+
+    // After a fork, another map may use the same attempt for other ranges.
+    private bool HasSameKeys(MoveTask task, SlotMove move) =>
+        task.Move.Region == move.Region && task.Pins.HasSameKeys(parts.Store.Map.Pins);
 
     private bool IsDropper(SlotMove move) =>
         move.DroppedBy == parts.Context.Settings.Group.Name && parts.Context.Leader.IsActive;
 
     private MoveTask? Begin(SlotMove move)
     {
-        var self = parts.Context.Identity.Incarnation;
-        return IsDropper(move) ? new SlotDropper(move, parts.Store.Map.Epoch, parts)
-            : move.Phase != MovePhase.Copying ? null
-            : move.Sender == self ? new SlotSender(move, parts)
-            : move.Importer == self ? new SlotImporter(move, parts)
-            : null;
+        if (IsDropper(move))
+            return new SlotDropper(move, parts.Store.Map.Epoch, parts);
+        return move.Phase switch
+        {
+            MovePhase.Copying when move.Sender == Self => new SlotSender(move, parts),
+            MovePhase.Copying when move.Importer == Self => new SlotImporter(move, parts),
+            _ => null,
+        };
     }
 }

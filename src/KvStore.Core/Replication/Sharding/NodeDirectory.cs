@@ -25,14 +25,14 @@ internal sealed class NodeDirectory(ReplicaContext context, Peers peers)
 
     /// <summary>True for a while if there are other groups, and none of their nodes has been heard yet.</summary>
     public bool AwaitsOtherGroups =>
-        HasOtherGroups
-        && !Others.Any(node => node.Group != context.Settings.Group.Name && node.Group != SlotMap.SpareGroup)
-        && _foreign.Values.All(member => RunningMs - member.SinceMs < context.Settings.SilenceMs);
+        HasOtherGroups && !Others.Any(IsOfOtherGroup) && _foreign.Values.All(member => IsRecent(member.SinceMs));
 
     /// <summary>True for a while if a member of another group has not been heard yet.</summary>
-    public bool AwaitsHeartbeats => _foreign.Any(member => member.Value.Group != SlotMap.SpareGroup
-        && RunningMs - member.Value.SinceMs < context.Settings.SilenceMs
-        && !Others.Any(heartbeat => heartbeat.Member == member.Key));
+    public bool AwaitsHeartbeats => _foreign.Any(member =>
+        member.Value.Group != SlotMap.SpareGroup && IsRecent(member.Value.SinceMs) && !HasHeartbeatOf(member.Key));
+
+    /// <summary>True if every member of another group has sent a heartbeat, and no heartbeat shows a map.</summary>
+    public bool AreAllWithoutMap => Others.All(static node => node.Epoch == 0) && _foreign.Keys.All(HasHeartbeatOf);
 
     public NodeHeartbeat? Find(IncarnationId node) => _heartbeats.GetValueOrDefault(node);
 
@@ -63,10 +63,14 @@ internal sealed class NodeDirectory(ReplicaContext context, Peers peers)
     }
 
     /// <summary>Whether a heartbeat is from a member, and names the group that the membership has for it.</summary>
-    public bool IsOfMember(NodeHeartbeat heartbeat) => heartbeat.Replica != context.Identity.Incarnation
-        && (heartbeat.Group == context.Settings.Group.Name
-            ? peers.Members.ContainsKey(heartbeat.Member)
-            : _foreign.TryGetValue(heartbeat.Member, out var member) && member.Group == heartbeat.Group);
+    public bool IsOfMember(NodeHeartbeat heartbeat)
+    {
+        if (heartbeat.Replica == context.Identity.Incarnation)
+            return false;
+        if (heartbeat.Group == context.Settings.Group.Name)
+            return peers.Members.ContainsKey(heartbeat.Member);
+        return _foreign.TryGetValue(heartbeat.Member, out var member) && member.Group == heartbeat.Group;
+    }
 
     public void Note(NodeHeartbeat heartbeat)
     {
@@ -77,6 +81,13 @@ internal sealed class NodeDirectory(ReplicaContext context, Peers peers)
         _heartbeats[heartbeat.Replica] = heartbeat;
         peers.Health.OnHeartbeat(heartbeat);
     }
+
+    private bool IsRecent(long sinceMs) => RunningMs - sinceMs < context.Settings.SilenceMs;
+
+    private bool IsOfOtherGroup(NodeHeartbeat node) =>
+        node.Group != context.Settings.Group.Name && node.Group != SlotMap.SpareGroup;
+
+    private bool HasHeartbeatOf(string member) => Others.Any(heartbeat => heartbeat.Member == member);
 
     private void RemoveHeartbeatsOf(string member)
     {

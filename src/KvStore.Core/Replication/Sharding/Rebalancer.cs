@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 
@@ -37,9 +38,7 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
         if (map.Move is { Phase: MovePhase.Aborted })
             _retryAtMs = context.ElapsedMs + RetryMs;
         NoteSilentGroups(map, nodes);
-        var next = Found(map)
-            ?? ApplyRequest(map, nodes)
-            ?? (map.Move is { } move ? Advance(map, move, nodes) : StartMove(map, nodes) ?? Tidy(map, nodes));
+        var next = Found(map) ?? ApplyRequest(map, nodes) ?? FollowPlan(map, nodes);
         if (next is null)
             return null;
         CheckOwners(map, next);
@@ -61,6 +60,10 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
 
     private static MoveReport ReportOf(NodeHeartbeat? node, SlotMove move) =>
         node?.Move.Attempt == move.Attempt ? node.Move : MoveReport.None;
+
+    // A node that is stopping, refuses writes or has a wrong clock would keep the ranges fenced in vain.
+    private static bool CanGoOn([NotNullWhen(true)] NodeHeartbeat? node, MoveReport report) =>
+        node is not null && node.Is(NodeTraits.Eligible) && report.Stage != MoveStage.Failed;
 
     private static SlotMap Enter(SlotMap map, MovePhase phase) => map with { Move = map.Move! with { Phase = phase } };
 
@@ -98,13 +101,20 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
     private bool IsGone(string group) =>
         _silentSinceMs.TryGetValue(group, out var sinceMs) && context.ElapsedMs - sinceMs > GoneMs;
 
-    private SlotMap? Found(SlotMap map) => context.Settings.Group.Name is var group && map.FirstGroup != group
-        ? map with
+    private SlotMap? Found(SlotMap map)
+    {
+        var group = context.Settings.Group.Name;
+        if (map.FirstGroup == group)
+            return null;
+        return map with
         {
-            Founder = group, FirstGroup = group, Groups = [new(group, RangeSet.All, RangeSet.All)], Move = null,
+            Founder = group,
+            FirstGroup = group,
+            Groups = [new(group, RangeSet.All, RangeSet.All)],
+            Move = null,
             Pins = PinTable.None,
-        }
-        : null;
+        };
+    }
 
     private SlotMap? ApplyRequest(SlotMap map, IReadOnlyList<NodeHeartbeat> nodes)
     {
@@ -122,7 +132,8 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
         }
         // A pin leaves only by dissolving, and a move reads its region by the pins that it began with.
         var keepsPins = map.Pins.All.All(pin => request.Pins.Find(pin.Database, pin.Prefix)?.Number == pin.Number);
-        if (!keepsPins || (map.Move is not null && !request.Pins.HasSameKeys(map.Pins)))
+        var disturbsMove = map.Move is not null && !request.Pins.HasSameKeys(map.Pins);
+        if (!keepsPins || disturbsMove)
             return null;
         map = map.WithPins(request.Pins);
         var planned = map.With(map.Groups.Select(static g => g with { Target = RangeSet.None }))
@@ -135,6 +146,13 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
                     : GenerationOf(g, nodes),
             }));
         return planned.Groups.Count <= SlotMap.MaxGroups ? planned with { Plan = plan } : null;
+    }
+
+    private SlotMap? FollowPlan(SlotMap map, IReadOnlyList<NodeHeartbeat> nodes)
+    {
+        if (map.Move is { } move)
+            return Advance(map, move, nodes);
+        return StartMove(map, nodes) ?? Tidy(map, nodes);
     }
 
     private SlotMap? Advance(SlotMap map, SlotMove move, IReadOnlyList<NodeHeartbeat> nodes)
@@ -157,9 +175,7 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
         }
         if (imported.Stage == MoveStage.Refused)
             return Stop(map, map.Plan with { Error = imported.Error });
-        // A node that is stopping, refuses writes or has a wrong clock would keep the ranges fenced in vain.
-        if (sender?.Is(NodeTraits.Eligible) != true || importer?.Is(NodeTraits.Eligible) != true
-            || sent.Stage == MoveStage.Failed || imported.Stage == MoveStage.Failed)
+        if (!CanGoOn(sender, sent) || !CanGoOn(importer, imported))
             return Enter(map, MovePhase.Aborted);
         var isWhole = sender.Missing.Length == 0 && importer.Missing.Length == 0;
         var isCopied = sent.Stage == MoveStage.Copied && imported.Stage != MoveStage.Waiting;
@@ -189,9 +205,10 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
             var error = Refounded(from, nodes) ?? Refounded(to, nodes);
             if (hasStrays && !map.Plan.DiscardsStrays)
                 error ??= $"group {to.Name} stores {importer.StrayKeys} keys in slots that it does not own";
-            return error is not null ? Stop(map, map.Plan with { Error = error })
-                // The cleanup of an aborted move deletes them.
-                : map with { Move = hasStrays ? move with { Phase = MovePhase.Aborted } : move };
+            if (error is not null)
+                return Stop(map, map.Plan with { Error = error });
+            // The cleanup of an aborted move deletes the orphaned keys.
+            return map with { Move = hasStrays ? move with { Phase = MovePhase.Aborted } : move };
         }
         return null;
     }
@@ -206,17 +223,21 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
     }
 
     // The nodes with the group's earlier data may return, and would then have keys in slots that have moved away.
-    private static string? Refounded(GroupSlots group, IReadOnlyList<NodeHeartbeat> nodes) =>
-        GenerationOf(group, nodes) is var generation && (generation == 0 || generation != group.Generation)
-            ? $"group {group.Name} was down when the rebalance was planned, or has started again without its data"
-            : null;
+    private static string? Refounded(GroupSlots group, IReadOnlyList<NodeHeartbeat> nodes)
+    {
+        var generation = GenerationOf(group, nodes);
+        if (generation != 0 && generation == group.Generation)
+            return null;
+        return $"group {group.Name} was down when the rebalance was planned, or has started again without its data";
+    }
 
     // A receiver whose clock is ahead would expire keys early. A heartbeat may be as old as the timeout.
     private string? ClockSkew(string from, string to, IReadOnlyList<NodeHeartbeat> nodes)
     {
         var limitMs = context.Settings.MaxDriftMs + context.Times.TimeoutMs;
-        return (Best(from), Best(to)) is ({ } sender, { } importer)
-            && Math.Abs(sender.WallMs - importer.WallMs) > limitMs
+        if (Best(from) is not { } sender || Best(to) is not { } importer)
+            return null;
+        return Math.Abs(sender.WallMs - importer.WallMs) > limitMs
             ? $"the clocks of {sender.Name} and {importer.Name} differ by more than kv.clock.max-drift"
             : null;
 

@@ -44,16 +44,24 @@ internal sealed class SlotSender : MoveTask
     /// <summary>The most chunks in flight.</summary>
     public static int Window => 4;
 
-    public override bool HasWork =>
-        Report.Stage is MoveStage.Working or MoveStage.Copied
-        && !_isLastSent
-        && _unacknowledged.Count < Window
-        && (Chunks.Count > 0 || CanRead);
+    public override bool HasWork => Report.Stage is MoveStage.Working or MoveStage.Copied && MaySend && HasRecords;
 
     /// <summary>Why the move makes no progress; null if it does.</summary>
-    public MoveStall? Stall => SilenceMs >= StallMs ? new(IsOutrun: false, _reader.BulkKey)
-        : _parts.Context.RunningMs - _convergence.OutrunAtMs >= StallMs ? new(IsOutrun: true, _reader.BulkKey)
-        : null;
+    public MoveStall? Stall
+    {
+        get
+        {
+            if (SilenceMs >= StallMs)
+                return new(IsOutrun: false, _reader.BulkKey);
+            if (_parts.Context.RunningMs - _convergence.OutrunAtMs >= StallMs)
+                return new(IsOutrun: true, _reader.BulkKey);
+            return null;
+        }
+    }
+
+    private bool MaySend => !_isLastSent && _unacknowledged.Count < Window;
+
+    private bool HasRecords => Chunks.Count > 0 || CanRead;
 
     private long SilenceMs => _unacknowledged.Count == 0 ? 0 : _parts.Context.RunningMs - _awaitedSinceMs;
 
@@ -169,16 +177,16 @@ internal sealed class SlotSender : MoveTask
         if (!_reader.HasWork(isThrottled: false))
             _reader.QueueDeadlines();
         _reader.Encoder.Seal();
-        if (Chunks.Count > 0 || _reader.HasWork(isThrottled: false) || _unacknowledged.Count >= Window
-            || _reader.Changes.Loss is not null)
+        // The last chunk tells the importer that it has every change.
+        if (Chunks.Count > 0 || _reader.HasWork(isThrottled: false))
             return;
-        Send(ReadOnlyMemory<byte>.Empty, isLast: true);
+        if (MaySend && _reader.Changes.Loss is null)
+            Send(ReadOnlyMemory<byte>.Empty, isLast: true);
     }
 
     private void Send(ReadOnlyMemory<byte> records, bool isLast)
     {
-        CorruptStateException.ThrowUnless(
-            !_isLastSent && _unacknowledged.Count < Window, "A chunk would follow the last one, or exceed the window.");
+        CorruptStateException.ThrowUnless(MaySend, "A chunk would follow the last one, or exceed the window.");
         _isLastSent = isLast;
         if (_unacknowledged.Count == 0)
         {

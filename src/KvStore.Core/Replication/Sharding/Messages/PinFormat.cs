@@ -35,11 +35,11 @@ public static class PinFormat
         var pins = new Pin[from.Byte()];
         foreach (ref var pin in pins.AsSpan())
             pin = new(from.Byte(), from.Database(), ReadBytes(ref from), from.ShortText());
-        return Array.TrueForAll(pins, static pin => pin.Number is > 0 and <= PinTable.MaxPins)
-            && pins.DistinctBy(static pin => pin.Number)
-                .DistinctBy(static pin => (pin.Database, pin.Prefix)).Count() == pins.Length
-            ? new(pins)
-            : throw from.Malformed("pins that are repeated or out of range");
+        var areInRange = Array.TrueForAll(pins, static pin => pin.Number is > 0 and <= PinTable.MaxPins);
+        var distinct = pins.DistinctBy(static pin => pin.Number).DistinctBy(static pin => (pin.Database, pin.Prefix));
+        if (!areInRange || distinct.Count() != pins.Length)
+            throw from.Malformed("pins that are repeated or out of range");
+        return new(pins);
     }
 
     /// <summary>Writes a region.</summary>

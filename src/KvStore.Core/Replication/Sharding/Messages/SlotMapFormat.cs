@@ -63,8 +63,13 @@ public static class SlotMapFormat
         };
         var (hasMove, hasPins) = ReadFlags(ref from);
         map = map with { Move = hasMove ? ReadMove(ref from) : null, Pins = hasPins ? from.Pins() : PinTable.None };
-        if (hasPins && from.Pinned(map.Move?.Region.Unpinned ?? RangeSet.None) is var region && hasMove)
-            map = map with { Move = map.Move! with { Region = region } };
+        if (hasPins)
+        {
+            // The pinned part of the move is written even if there is no move.
+            var region = from.Pinned(map.Move?.Region.Unpinned ?? RangeSet.None);
+            if (hasMove)
+                map = map with { Move = map.Move! with { Region = region } };
+        }
         if (map.Clock >= from.ClockLimit || map.Plan.EntriesPerSecond < 0)
             throw from.Malformed("a slot map with a clock or a rate out of range");
         var isOwnedOnce = CoversOnce(map.Groups.Select(static g => g.Owned), map.Pins)
