@@ -114,10 +114,13 @@ internal sealed class DefinitionQuorum(ReplicaContext context, Peers peers, Elec
         return confirmation.IsOver;
     }
 
-    // An older build reports only in its status what it has, and not whether that is synced.
-    private bool HasConfirmed(RegisteredReplica voter, Confirmation confirmation) =>
-        !MayAskPeers && peers.Find(voter.Incarnation) is { } peer
-            ? peer.Ready && peer.IsHeard && peer.DefinitionsHash == context.DefinitionsHash
-            : _answers.TryGetValue(voter.ReplicaId, out var answer)
-                && answer.Registry == electorate.Registry && answer.Number >= confirmation.Number;
+    private bool HasConfirmed(RegisteredReplica voter, Confirmation confirmation)
+    {
+        // An older build reports only in its status what it has, and not whether that is synced.
+        if (!MayAskPeers && peers.Find(voter.Incarnation) is { } peer)
+            return peer is { Ready: true, IsHeard: true } && peer.DefinitionsHash == context.DefinitionsHash;
+        if (!_answers.TryGetValue(voter.ReplicaId, out var answer))
+            return false;
+        return answer.Registry == electorate.Registry && answer.Number >= confirmation.Number;
+    }
 }

@@ -18,18 +18,27 @@ internal sealed partial class Electorate
     public bool IsLossAccepted { get; set; }
 
     /// <summary>True if only <see cref="IsLossAccepted"/> can give this replica its vote back.</summary>
-    public bool AwaitsConsent =>
-        IsDamaged && _gapEnd is { } end && !HasConsent && HasMetAll && (tail.Committed < end.Number || !HasWitnesses);
+    public bool AwaitsConsent
+    {
+        get
+        {
+            if (!IsDamaged || HasConsent)
+                return false;
+            // A replica that this one has not synced with yet may still have the missing commits.
+            if (_gapEnd is not { } end || !HasMetAll)
+                return false;
+            return tail.Committed < end.Number || !HasWitnesses;
+        }
+    }
 
     // A node without peers starts on a damaged folder only by an operator's setting.
-    private bool HasConsent =>
-        IsLossAccepted || registrations.Registry.Current.All(entry => entry.ReplicaId == context.Identity.ReplicaId);
+    private bool HasConsent => IsLossAccepted || registrations.Registry.Current.All(entry => IsSelf(entry.ReplicaId));
 
     private bool HasWitnesses => new Voters(Voters.Count).MeetsEveryMajority(
         Voters.Count(v => _gathered.TryGetValue(v.ReplicaId, out var vote) && !vote.IsDamaged));
 
-    private bool HasMetAll => Array.TrueForAll(
-        _everVoted, one => one.ReplicaId == context.Identity.ReplicaId || _gathered.ContainsKey(one.ReplicaId));
+    private bool HasMetAll =>
+        Array.TrueForAll(_everVoted, one => IsSelf(one.ReplicaId) || _gathered.ContainsKey(one.ReplicaId));
 
     // True if the epoch must wait for another step.
     private bool StepOverGap()
@@ -57,9 +66,11 @@ internal sealed partial class Electorate
     {
         var holder = Array.Find(_everVoted, one => _gathered.TryGetValue(one.ReplicaId, out var vote)
             && vote.Undecided.Number == tail.Committed + 1 && vote.Undecided.Term > term);
-        if (holder is not null && peers.Find(holder.Incarnation) is { } peer)
-            context.Outbox.SendAtOnce(peer.Replica, new Prepare(context.Identity.Incarnation, Registry, default));
-        return holder is not null;
+        if (holder is null)
+            return false;
+        if (peers.Find(holder.Incarnation) is { } peer)
+            RequestTail(peer);
+        return true;
     }
 
     // An entry that overlaps a later commit was never chosen. The peers fetch the others like any that they missed.

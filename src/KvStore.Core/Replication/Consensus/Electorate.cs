@@ -91,17 +91,14 @@ internal sealed partial class Electorate(
     /// Until it has a floor, replicas must share the setting too, as release 0.4.0 requires.
     /// </summary>
     public ulong Registry => registrations.Synced.Hash == registrations.Registry.Hash
-        ? ByteHash.Mix(
-            registrations.Registry.Hash,
-            HashSeed + (ulong)(registrations.Registry.Floor.Voters > 0 ? 0 : context.Settings.LeastVoters))
+        ? ByteHash.Mix(registrations.Registry.Hash, HashSeed + (ulong)SharedLeastVoters)
         : 0;
 
     /// <summary>Whether this replica votes at the moment.</summary>
-    public bool IsVoting =>
-        context.Stage is { IsServing: true, IsDisputed: false } && VotesUnder == Epoch && Self is { Votes: true };
+    public bool IsVoting => context.Stage is { IsServing: true, IsDisputed: false } && IsEpochInstalled && IsVoter;
 
     /// <summary>True while this voter needs sync sessions before it can vote.</summary>
-    public bool IsInstalling => VotesUnder != Epoch && Self is { Votes: true };
+    public bool IsInstalling => !IsEpochInstalled && IsVoter;
 
     /// <summary>Whether this replica may lack writes that it has acknowledged.</summary>
     public bool IsDamaged => _damaged == context.Identity.ReplicaId;
@@ -109,8 +106,8 @@ internal sealed partial class Electorate(
     /// <summary>
     /// What a snapshot must store before the current registry, so that a change of voters can go on after a restart.
     /// </summary>
-    public IEnumerable<LogItem> UnfinishedChange => VotesUnder != Epoch && Basis is { } basis
-        ? [new RegistryItem(basis.Bytes), new VoterItem(VotesUnder)]
+    public IEnumerable<LogItem> UnfinishedChange => !IsEpochInstalled && IsBasis(_installed)
+        ? [new RegistryItem(_installed.Bytes), new VoterItem(VotesUnder)]
         : [];
 
     /// <summary>Which running voters cannot vote yet, and for whom they wait; null if all of them can.</summary>
@@ -121,12 +118,7 @@ internal sealed partial class Electorate(
             var waiting = Voters.Where(v => StateOf(v) is { } state && state.Epoch != _epoch).ToList();
             if (waiting.Count == 0 && !AwaitsVote)
                 return null;
-            var reason = waiting.Count == 0
-                ? $"{context.Identity.Name} needs a majority of the voters to take the vote of its earlier data folder"
-                : waiting.TrueForAll(v => StateOf(v) is { IsDamaged: true })
-                ? $"{Names(waiting)} lost data and must sync with a majority of intact voters before voting"
-                : $"the voters are changing, and {Names(waiting)} must sync with a majority of the old and new voters "
-                    + "before voting";
+            var reason = DescribeWait(waiting);
             var absent = Array.FindAll(_everVoted, v => StateOf(v) is null);
             return absent.Length == 0 ? reason : $"{reason} (not reachable: {Names(absent)})";
         }
@@ -135,7 +127,11 @@ internal sealed partial class Electorate(
     private RegisteredReplica? Self =>
         registrations.Registry.Find(context.Identity.ReplicaId) is { Forgotten: false } self ? self : null;
 
-    private ReplicaRegistry? Basis => IsBasis(_installed) ? _installed : null;
+    private int SharedLeastVoters => registrations.Registry.Floor.Voters > 0 ? 0 : context.Settings.LeastVoters;
+
+    private bool IsVoter => Self is { Votes: true };
+
+    private bool IsEpochInstalled => VotesUnder == Epoch;
 
     /// <summary>Whether this replica may answer one that knows a registry.</summary>
     public bool MayVote(ulong registry) => registry != 0 && registry == Registry && IsVoting;
@@ -160,63 +156,6 @@ internal sealed partial class Electorate(
     }
 
     /// <summary>
-    /// Installs the current epoch, or schedules the sessions that it needs. A removed voter takes part too: new voters
-    /// may have no other replica to get the epoch from.
-    /// </summary>
-    public void Check()
-    {
-        if (VotesUnder == Epoch || !context.Stage.IsServing || !registrations.IsRegistered || Self!.VoteChanges == 0)
-            return;
-        if (IsDamaged && StepOverGap())
-            return;
-        if ((HasSyncedWithAll() && !AwaitsConsent) || HasSyncedWithInstalled() || HasSyncedWithMajorities())
-        {
-            // So the terms of this epoch are above those of earlier ones.
-            var promised = _gathered.Values.Select(static donor => donor.Promised).DefaultIfEmpty().Max();
-            if (promised > tail.Promised)
-                tail.Promise(promised);
-            tail.NoteInstalled();
-            Record(_epoch);
-            return;
-        }
-        foreach (var other in _everVoted)
-        {
-            if (other.Forgotten || peers.Find(other.Incarnation) is not { } peer)
-                continue;
-            if (_gathered.TryGetValue(other.ReplicaId, out var donor) && !tail.Includes(donor.Undecided))
-                context.Outbox.SendAtOnce(peer.Replica, new Prepare(context.Identity.Incarnation, Registry, default));
-            else if (Gathered(other.ReplicaId) is null || (peer.Vote.Epoch == _epoch && donor.Epoch != _epoch))
-                peer.Sync.Schedule(SyncSessionReason.Returned);
-        }
-    }
-
-    /// <summary>What the donor held when the session began is held here.</summary>
-    public void OnCompleted(SyncSession session)
-    {
-        if (VotesUnder == Epoch
-            || session.IsPartial
-            || session.Registry != registrations.Registry.Hash
-            || registrations.Registry.FindCurrent(session.Donor) is not { VoteChanges: > 0 } donor)
-            return;
-        var committed = session.Vector![registrations.CommitOrigin].Number;
-        if (!_gathered.ContainsKey(donor.ReplicaId))
-            _lastEntries[donor.ReplicaId] = Math.Max(committed, session.DonorVote.Undecided.Number);
-        _gathered[donor.ReplicaId] = session.DonorVote;
-        Check();
-    }
-
-    /// <summary>Takes over the tail of a replica with which a session was completed.</summary>
-    public void OnTail(Promise answer)
-    {
-        if (VotesUnder == Epoch || answer.Registry != Registry || answer.Tail?.Entry.First != tail.Committed + 1
-            || !renewed.TryGather(answer.Replica, answer.Tail.Entry))
-            return;
-        _gapTail = IsDamaged ? NewestNext(_gapTail, answer.Tail) : null;
-        if (tail.Accept(answer.Tail))
-            Check();
-    }
-
-    /// <summary>
     /// Votes no more before it has completed a session with each of the others, this process or the next.
     /// </summary>
     public void Forget()
@@ -231,10 +170,12 @@ internal sealed partial class Electorate(
         _damaged = epoch == 0 ? context.Identity.ReplicaId : ReplicaId.None;
         registrations.Vote = new VoteState(epoch, IsDamaged);
         tail.Suspended = null;
-        if (epoch == Epoch)
+        if (IsEpochInstalled)
             _installed = registrations.Registry;
-        if (IsDamaged || (epoch == Epoch && Self is { Votes: true }))
-            _installedAsVoter = IsDamaged ? ReplicaRegistry.Empty : _installed;
+        if (IsDamaged)
+            _installedAsVoter = ReplicaRegistry.Empty;
+        else if (IsEpochInstalled && IsVoter)
+            _installedAsVoter = _installed;
     }
 
     private void Record(ulong epoch)
@@ -244,55 +185,42 @@ internal sealed partial class Electorate(
         context.NextStatusMs = 0;
     }
 
-    // Where only an operator can forget the predecessor, a script may wait for readiness before it does.
-    private bool IsReplacement(RegisteredReplica self) =>
-        self.VoteChanges == 0
-        && context.Settings is { TakesVote: true, Durable: true, ForgetAfterMs: > 0 }
-        && registrations.Registry.EverVoted.Any(e => e.Name == self.Name && e.Votes && (e.Forgotten || Size > 2));
+    private bool IsSelf(ReplicaId id) => id == context.Identity.ReplicaId;
 
-    // Needs no earlier epoch, and is the only way when a majority was forgotten or is damaged.
-    private bool HasSyncedWithAll()
+    // Whether this replica is a learner that will get the vote of an earlier one with its name. That is false where
+    // only an operator can forget the earlier one, because the operator's script may wait for readiness first.
+    private bool IsReplacement(RegisteredReplica self)
     {
-        foreach (var one in _everVoted)
-        {
-            if (one.ReplicaId != context.Identity.ReplicaId && Gathered(one.ReplicaId) is null)
-                return false;
-        }
-        return true;
+        if (self.VoteChanges != 0)
+            return false;
+        if (context.Settings is not { TakesVote: true, Durable: true, ForgetAfterMs: > 0 })
+            return false;
+        return registrations.Registry.EverVoted.Any(e => e.Name == self.Name && e.Votes && IsReplaceable(e));
     }
 
-    // A damaged replica may have lost writes of the current epoch, which a single peer need not have.
-    private bool HasSyncedWithInstalled() => IsDamaged
-        ? Total.IsMajority(_voters.Count(voter => Gathered(voter.ReplicaId)?.Epoch == _epoch))
-        : _gathered.Keys.Any(id => Gathered(id)?.Epoch == _epoch);
-
-    // An epoch that was installed under an earlier identity says nothing about the present contents.
-    private bool IsBasis(ReplicaRegistry installed) =>
-        !IsDamaged && installed.Find(context.Identity.ReplicaId) is not null;
-
-    private bool HasSyncedWithMajorities() => IsCoveredFrom(_installed) || IsCoveredFrom(_installedAsVoter);
-
-    private bool IsCoveredFrom(ReplicaRegistry basis) =>
-        IsBasis(basis)
-        && VoterChange.IsCovered(
-            basis,
-            registrations.Registry,
-            voter => Array.Find(_everVoted, e => e.VoterId == voter) is { ReplicaId: var id }
-                && (id == context.Identity.ReplicaId || Gathered(id) is { IsDamaged: false }));
-
-    // A session carries only what is applied. The donor's tail may be committed too.
-    private VoteState? Gathered(ReplicaId id) =>
-        _gathered.TryGetValue(id, out var donor) && tail.Includes(donor.Undecided) && HasValuesOf(id) ? donor : null;
-
-    // The session that brings a renewal may not bring its values.
-    private bool HasValuesOf(ReplicaId id) => renewed.HasCommitted(
-        registrations.Registry.Find(id)?.Incarnation ?? IncarnationId.None, Math.Min(_lastEntries[id], tail.Committed));
+    // Forgetting a voter takes a majority, which the others have only if there are more than two voters.
+    private bool IsReplaceable(RegisteredReplica voter) => voter.Forgotten || Size > 2;
 
     // Null for a replica that has not been heard lately.
-    private VoteState? StateOf(RegisteredReplica replica) =>
-        replica.ReplicaId == context.Identity.ReplicaId ? registrations.Vote
-            : peers.Find(replica.Incarnation) is { } peer && peer.IsHeard ? peer.Vote
-            : null;
+    private VoteState? StateOf(RegisteredReplica replica)
+    {
+        if (IsSelf(replica.ReplicaId))
+            return registrations.Vote;
+        return peers.Find(replica.Incarnation) is { IsHeard: true } peer ? peer.Vote : null;
+    }
+
+    private string DescribeWait(List<RegisteredReplica> waiting)
+    {
+        if (waiting.Count == 0)
+        {
+            return $"{context.Identity.Name} needs a majority of the voters to take the vote of its earlier "
+                + "data folder";
+        }
+        if (waiting.TrueForAll(v => StateOf(v) is { IsDamaged: true }))
+            return $"{Names(waiting)} lost data and must sync with a majority of intact voters before voting";
+        return $"the voters are changing, and {Names(waiting)} must sync with a majority of the old and new voters "
+            + "before voting";
+    }
 
     private static string Names(IEnumerable<RegisteredReplica> replicas) =>
         string.Join(", ", replicas.Select(static r => r.Name).Order(StringComparer.Ordinal));

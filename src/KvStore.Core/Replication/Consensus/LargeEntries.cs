@@ -28,7 +28,7 @@ internal sealed class LargeEntries(ReplicaContext context, Peers peers, Tail tai
     public void Send(IncarnationId to, QuorumMessage message, bool isRepeat = false) =>
         context.Outbox.SendAtOnce(to, message switch
         {
-            Accept { Entry: { } entry } accept when !Fits(entry) || (isRepeat && IsLarge(entry)) =>
+            Accept { Entry: { } entry } accept when IsOmitted(entry, isRepeat) =>
                 accept with { Entry = null, Omitted = new(entry.First, accept.Term) },
             Promise { Tail: { } own } promise when IsLarge(own.Entry) =>
                 promise with { Tail = null, Omitted = new(own.Entry.First, own.Term) },
@@ -47,9 +47,7 @@ internal sealed class LargeEntries(ReplicaContext context, Peers peers, Tail tai
     public Mutations? EntryOf(Decided decided)
     {
         var name = new EntryName(decided.Number, decided.Term);
-        var entry = _fetches.GetValueOrDefault(decided.Replica) is { Whole: { } whole } fetch && fetch.Name == name
-            ? whole
-            : OwnTail(name);
+        var entry = FetchOf(decided.Replica, name)?.Whole ?? OwnTail(name);
         return entry is null ? null : entry with { Sender = decided.Replica, Dependencies = decided.Dependencies };
     }
 
@@ -83,8 +81,18 @@ internal sealed class LargeEntries(ReplicaContext context, Peers peers, Tail tai
     private bool IsLarge(Mutations entry) =>
         !Fits(entry) || entry.Records.Length > context.Settings.MessageBytes / RepeatedDivisor;
 
-    private Mutations? OwnTail(EntryName name) =>
-        tail.Proposal is { } own && own.Entry.First == name.Number && own.Term == name.Term ? own.Entry : null;
+    // The first question carries the entry if it can. A repeated one carries only a small entry.
+    private bool IsOmitted(Mutations entry, bool isRepeat) => isRepeat ? IsLarge(entry) : !Fits(entry);
+
+    private Mutations? OwnTail(EntryName name)
+    {
+        if (tail.Proposal is not { } own)
+            return null;
+        return own.Entry.First == name.Number && own.Term == name.Term ? own.Entry : null;
+    }
+
+    private Fetch? FetchOf(IncarnationId peer, EntryName name) =>
+        _fetches.TryGetValue(peer, out var fetch) && fetch.Name == name ? fetch : null;
 
     // It becomes the tail only once this voter has the leader's position.
     private QuorumMessage OnIncluded(QuorumMessage message, Mutations entry)
@@ -101,7 +109,7 @@ internal sealed class LargeEntries(ReplicaContext context, Peers peers, Tail tai
             return Complete(message, own);
         if (peers.Find(message.Replica) is null)
             return null;
-        if (_fetches.GetValueOrDefault(message.Replica) is not { } fetch || fetch.Name != name)
+        if (FetchOf(message.Replica, name) is not { } fetch)
             Ask(_fetches[message.Replica] = fetch = new Fetch(name, message), name);
         (fetch.Waiting, fetch.UsedAtMs) = (message, context.ElapsedMs);
         if (fetch.Whole is { } whole)
@@ -127,8 +135,7 @@ internal sealed class LargeEntries(ReplicaContext context, Peers peers, Tail tai
     private QuorumMessage? OnPart(TailPart message)
     {
         var name = new EntryName(message.Part.First, message.Term);
-        if (_fetches.GetValueOrDefault(message.Replica) is not { Whole: null } fetch
-            || fetch.Name != name
+        if (FetchOf(message.Replica, name) is not { Whole: null } fetch
             || !fetch.Parts.TryAdd(message.Part, LogFormat.MaxRecordBytes, out var whole))
             return null;
         (fetch.Whole, fetch.UsedAtMs) = (whole, context.ElapsedMs);

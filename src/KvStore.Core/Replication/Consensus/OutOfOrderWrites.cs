@@ -13,9 +13,10 @@ internal sealed class OutOfOrderWrites(
         List<KeyValuePair<IncarnationId, OriginMark>>? marks = null;
         foreach (var (origin, progress) in origins.Others)
         {
-            if (progress.HoldsBeyond && origin != registrations.CommitOrigin
-                && !context.Watermark.Collected[origin].IsClosed)
-                (marks ??= []).Add(new(origin, progress.BeyondMark));
+            if (!progress.HoldsBeyond || origin == registrations.CommitOrigin || IsClosed(origin))
+                continue;
+            marks ??= [];
+            marks.Add(new(origin, progress.BeyondMark));
         }
 
         return marks is null ? VersionVector.Empty : new VersionVector(marks);
@@ -45,7 +46,7 @@ internal sealed class OutOfOrderWrites(
     }
 
     private bool HasUpTo(IncarnationId origin, ulong clock) =>
-        origin == context.Identity.Incarnation
-        || context.Watermark.Collected[origin].IsClosed
-        || origins.Find(origin)?.Mark.Clock >= clock;
+        origin == context.Identity.Incarnation || IsClosed(origin) || origins.Find(origin)?.Mark.Clock >= clock;
+
+    private bool IsClosed(IncarnationId origin) => context.Watermark.Collected[origin].IsClosed;
 }

@@ -57,7 +57,7 @@ internal sealed class Proposer(
         var term = _term ?? throw new CorruptStateException("A round was proposed without a term.");
         var round = NextRound(entry, onCommitted);
         term.Propose(round);
-        if (!asksAll && (entry is null || !Thrift.NeedsEveryTail(entry, context.Settings.MessageBytes)))
+        if (!asksAll && !NeedsEveryTail(entry))
             Thrift.Begin(round);
         Send(term, round);
         return round;
@@ -76,7 +76,7 @@ internal sealed class Proposer(
         EndIfOver();
         foreach (var one in electorate.Voters)
         {
-            if (one.Incarnation != Self && Thrift.LeavesOut(one.ReplicaId))
+            if (IsLeftOut(one))
                 large.Send(one.Incarnation, QuestionOf(_term!));
         }
         Thrift.Reset();
@@ -212,6 +212,9 @@ internal sealed class Proposer(
         };
     }
 
+    private bool NeedsEveryTail(Mutations? entry) =>
+        entry is not null && Thrift.NeedsEveryTail(entry, context.Settings.MessageBytes);
+
     private void Send(Term term, Round round)
     {
         Ask(term);
@@ -269,9 +272,8 @@ internal sealed class Proposer(
         var question = QuestionOf(term);
         foreach (var one in electorate.Voters)
         {
-            if (promises?.ContainsKey(one.ReplicaId) ?? HasAcknowledged(one))
-                continue;
-            if (one.Incarnation != Self && Thrift.LeavesOut(one.ReplicaId))
+            var hasAnswered = promises?.ContainsKey(one.ReplicaId) ?? HasAcknowledged(one);
+            if (hasAnswered || IsLeftOut(one))
                 continue;
             if (one.Incarnation != Self)
                 large.Send(one.Incarnation, question, isRepeat);
@@ -286,22 +288,29 @@ internal sealed class Proposer(
         ? new Accept(Self, term.Registry, term.Stamp, round.Id, round.Position, round.Entry) { Beyond = round.Beyond }
         : new Prepare(Self, term.Registry, term.Stamp);
 
+    private bool IsLeftOut(RegisteredReplica one) => one.Incarnation != Self && Thrift.LeavesOut(one.ReplicaId);
+
     private void EndIfOver()
     {
-        if (_term is not { } term)
-            return;
-
-        // Another leader has committed, so the rounds of this one would be based on old data.
-        var isOvertaken = Open?.Entry is { } entry
-            ? tail.Committed >= entry.First
-            : term.IsEstablished && tail.Committed != term.Committed;
-        if (isOvertaken
-            || !leadership.IsClaiming
-            || term.Stamp.Incarnation != Self
-            || term.Epoch != electorate.Epoch
-            || term.Stamp < tail.Promised)
+        if (_term is { } term && IsOver(term))
             End();
     }
+
+    private bool IsOver(Term term)
+    {
+        if (IsOvertaken(term))
+            return true;
+        // A term belongs to one incarnation, and lasts only while that claims the leadership.
+        if (!leadership.IsClaiming || term.Stamp.Incarnation != Self)
+            return true;
+        // Its promises no longer count once the voters have changed, or this replica has promised a higher term.
+        return term.Epoch != electorate.Epoch || term.Stamp < tail.Promised;
+    }
+
+    // True if another leader has committed, so the rounds of this one would be based on old data.
+    private bool IsOvertaken(Term term) => Open?.Entry is { } entry
+        ? tail.Committed >= entry.First
+        : term.IsEstablished && tail.Committed != term.Committed;
 
     private void End()
     {

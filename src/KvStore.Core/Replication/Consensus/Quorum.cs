@@ -73,7 +73,7 @@ public sealed class Quorum
     public bool AwaitsVote => Electorate.AwaitsVote;
 
     /// <summary>True once this replica votes, if it is meant to, and no running voter is still changing.</summary>
-    public bool AreVotersSettled => (IsVoting || HasLostVote || !_context.Settings.TakesVote) && PendingVoters is null;
+    public bool AreVotersSettled => (IsVoting || !IsMeantToVote) && PendingVoters is null;
 
     /// <summary>True if this replica has lost its vote, although <c>kv.consistency.votes</c> is on.</summary>
     public bool LacksVote => HasLostVote && _context.Settings.TakesVote;
@@ -85,6 +85,8 @@ public sealed class Quorum
     internal Electorate Electorate { get; }
 
     internal ReservedVote Reserved { get; }
+
+    private bool IsMeantToVote => _context.Settings.TakesVote && !HasLostVote;
 
     /// <summary>Asks the voters of a level above leader to confirm the current users and libraries.</summary>
     public Confirmation ConfirmDefinitions(ConsistencyLevel level) => _definitions.Begin(level);
@@ -110,11 +112,15 @@ public sealed class Quorum
         CountPeers(number, forwarded, onDisk: true);
 
     /// <summary>Whether this replica has synced them. False without a log.</summary>
-    public bool IsSynced(long number, ForwardedWrites? forwarded = null) =>
-        _context.Settings.Durable
-        && _stream.Origins.Synced is var synced
-        && synced[_context.Identity.Incarnation].Number >= number
-        && (forwarded is null || forwarded.Marks.All(mark => Includes(synced, mark)));
+    public bool IsSynced(long number, ForwardedWrites? forwarded = null)
+    {
+        if (!_context.Settings.Durable)
+            return false;
+        var synced = _stream.Origins.Synced;
+        if (synced[_context.Identity.Incarnation].Number < number)
+            return false;
+        return forwarded is null || forwarded.Marks.All(mark => Includes(synced, mark));
+    }
 
     /// <summary>The writes of a connection as a position, for <see cref="NoteAsWritten"/>.</summary>
     public VersionVector PositionOf(long number, ForwardedWrites forwarded)
@@ -226,18 +232,27 @@ public sealed class Quorum
         foreach (var peer in _peers.All)
         {
             var reached = onDisk ? peer.Synced[_context.Identity.Incarnation].Number : peer.Progress.Acknowledged;
-            if (peer.Ready && reached >= number && peer.IsReachable && Has(peer, forwarded, onDisk))
+            if (!peer.Ready || reached < number)
+                continue;
+            if (peer.IsReachable && Has(peer, forwarded, onDisk))
                 count++;
         }
         return count;
     }
 
     private bool Has(Peer peer, ForwardedWrites? forwarded, bool onDisk) =>
-        forwarded is null || forwarded.Marks.All(mark => onDisk
-            ? Includes(peer.Synced, mark)
-            : peer.Replica == mark.Leader
-                || (peer.Progress.LastReport.Origin == mark.Leader && peer.Progress.LastReport.Applied >= mark.Number)
-                || Includes(peer.Vector, mark));
+        forwarded is null || forwarded.Marks.All(mark => onDisk ? Includes(peer.Synced, mark) : HasApplied(peer, mark));
+
+    private bool HasApplied(Peer peer, (IncarnationId Leader, long Number) mark)
+    {
+        // The leader has applied the writes that it made itself.
+        if (peer.Replica == mark.Leader)
+            return true;
+        // An answer to AskAcknowledgements arrives sooner than the next status.
+        if (peer.Progress.LastReport.Origin == mark.Leader && peer.Progress.LastReport.Applied >= mark.Number)
+            return true;
+        return Includes(peer.Vector, mark);
+    }
 
     // This replica applied the writes before it answered, and forgets an origin only once every replica has synced it.
     private bool Includes(VersionVector vector, (IncarnationId Leader, long Number) mark) =>

@@ -45,11 +45,15 @@ public sealed class ReadIndex
     public long Ended { get; private set; }
 
     /// <summary>False on the leader, and while the last question is overdue: reads then go to a round.</summary>
-    public bool IsAvailable => _leadership.Followed is not null && !(_open?.Question.Number <= Ended)
-        && _context.Stage.IsServing && _context.Has(Capability.FollowerReads);
+    public bool IsAvailable => IsServingFollower && !IsGivenUp && _context.Has(Capability.FollowerReads);
 
     /// <summary>True if no question is in flight.</summary>
     public bool MayAsk => _open is null;
+
+    private bool IsServingFollower => _leadership.Followed is not null && _context.Stage.IsServing;
+
+    // A question that is given up stays open until its answers come.
+    private bool IsGivenUp => _open?.Question.Number <= Ended;
 
     private IncarnationId Self => _context.Identity.Incarnation;
 
@@ -79,11 +83,13 @@ public sealed class ReadIndex
     }
 
     /// <summary>A confirmed and applied position for the reads that needed a question; null for none.</summary>
-    public ReadPosition? PositionFor(long number) =>
-        _reached is var (question, position) && question.Number >= number
-        && question.Replica == Self && _context.Stage.IsServing
-            ? position
-            : null;
+    public ReadPosition? PositionFor(long number)
+    {
+        if (_reached is not var (question, position) || question.Number < number)
+            return null;
+        // A position that an earlier incarnation reached says nothing about the present keyspace.
+        return question.Replica == Self && _context.Stage.IsServing ? position : null;
+    }
 
     /// <summary>Whether a storage key is as it was at that position, is durable, and has nothing expired.</summary>
     public bool IsCertain(ReadOnlySpan<byte> key)
@@ -97,9 +103,10 @@ public sealed class ReadIndex
 
     internal void Receive(ReadAnswer answer)
     {
+        if (answer.Asker != Self || answer.Number != _open?.Question.Number)
+            return;
         // A later position would only lengthen the wait.
-        if (answer.Asker == Self && answer.Number == _open?.Question.Number
-            && _answers.TryGetValue(answer.Replica, out var earlier) && earlier?.Position is null)
+        if (_answers.TryGetValue(answer.Replica, out var earlier) && earlier?.Position is null)
             _answers[answer.Replica] = answer;
     }
 
@@ -149,7 +156,10 @@ public sealed class ReadIndex
     {
         var count = _electorate.MayVote(registry) && _tail.Promised <= term ? 1 : 0;
         foreach (var answer in _answers.Values)
-            count += answer is { Votes: true } && answer.Registry == registry && answer.Term <= term ? 1 : 0;
+        {
+            if (answer is { Votes: true } && answer.Registry == registry && answer.Term <= term)
+                count++;
+        }
         return count;
     }
 
@@ -174,7 +184,8 @@ public sealed class ReadIndex
         foreach (var (origin, progress) in origins.Others)
         {
             var mark = origin == _registrations.CommitOrigin ? position.Committed : position.Durable[origin];
-            if ((progress.Applied > mark.Number || progress.HoldsBeyond) && !collected[origin].IsClosed)
+            var isAhead = progress.Applied > mark.Number || progress.HoldsBeyond;
+            if (isAhead && !collected[origin].IsClosed)
                 clock = Math.Min(clock, mark.Clock);
         }
 

@@ -31,22 +31,22 @@ internal sealed class RenewedValues(ReplicaContext context, Peers peers, Content
             _fetches[holder] = fetch = new(entry, contents.Renewals.KeepAndListDropped(entry)) { Id = ++_lastRequest };
         if (fetch.Answered == fetch.Names.Count && HasBases(fetch))
             return true;
-        // The leader may use the protocol before this replica does, but not before every node has offered it.
         var peer = peers.Find(holder);
-        if (!Capability.RenewalsWithoutValues.IsIn(context.Protocol().Required)
-            || (peer is not null && !Capability.RenewalsWithoutValues.IsIn(peer.Protocol.Offered)))
+        if (!MayRequestValues(peer))
             return contents.Renewals.Bases.Keep(entry).Count == 0;
-        if (peer is not null && context.ElapsedMs >= fetch.RepeatAtMs
-            && (fetch.RepeatAtMs == 0 || context.Markers.MayRepeat(holder, ref fetch.Marker)))
+        if (peer is not null && IsRequestDue(holder, fetch))
             Ask(holder, fetch);
         return false;
     }
 
     /// <summary>Whether this replica has a peer's values that committed entries up to a number have renewed.</summary>
-    public bool HasCommitted(IncarnationId holder, long number) =>
-        holder == Self
-        || contents.Keyspace.Missing.Now == 0
-        || (peers.Find(holder)?.Sync.ComparedAtCommit ?? 0) >= number;
+    public bool HasCommitted(IncarnationId holder, long number)
+    {
+        if (holder == Self || contents.Keyspace.Missing.Now == 0)
+            return true;
+        var compared = peers.Find(holder)?.Sync.ComparedAtCommit ?? 0;
+        return compared >= number;
+    }
 
     /// <summary>Schedules the session that brings them, unless this replica has them.</summary>
     public void FetchCommitted(IncarnationId holder, long number)
@@ -76,6 +76,22 @@ internal sealed class RenewedValues(ReplicaContext context, Peers peers, Content
 
     private static bool IsSame(Mutations one, Mutations other) =>
         one.First == other.First && one.Records.Span.SequenceEqual(other.Records.Span);
+
+    // The leader may use the protocol before this replica does, but not before every node has offered it.
+    private bool MayRequestValues(Peer? holder)
+    {
+        if (!Capability.RenewalsWithoutValues.IsIn(context.Protocol().Required))
+            return false;
+        return holder is null || Capability.RenewalsWithoutValues.IsIn(holder.Protocol.Offered);
+    }
+
+    private bool IsRequestDue(IncarnationId holder, Fetch fetch)
+    {
+        if (context.ElapsedMs < fetch.RepeatAtMs)
+            return false;
+        var isFirst = fetch.RepeatAtMs == 0;
+        return isFirst || context.Markers.MayRepeat(holder, ref fetch.Marker);
+    }
 
     // A patch cannot be applied without its base, so that is requested until it comes.
     private bool HasBases(Fetch fetch)

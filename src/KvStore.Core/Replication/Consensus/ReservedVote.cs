@@ -14,17 +14,19 @@ internal sealed class ReservedVote(
     /// <summary>True while only a sync keeps this replica from taking its vote back.</summary>
     public bool AwaitsSync => _caughtUp.Claimed != _caughtUp.Written;
 
+    private bool KnowsWhatItAcknowledged =>
+        context.Stage is { IsComplete: true, IsRecovering: false } && !registrations.Vote.IsDamaged;
+
     /// <summary>Logs what this voter has acknowledged, if a peer's registry is about to make it rebuild.</summary>
     public void OnRegistry(ReplicaRegistry theirs)
     {
         var id = context.Identity.ReplicaId;
-        if (theirs.Find(id) is not { KeepsVote: true } entry
-            || (!entry.Votes && registrations.Registry.Find(id) is not { Votes: true })
-            || !context.Stage.IsComplete
-            || context.Stage.IsRecovering
-            || registrations.Vote.IsDamaged)
+        if (theirs.Find(id) is not { KeepsVote: true } entry)
             return;
-        // Writes below consensus that no peer has come back by the merge, under other numbers.
+        var isVoter = entry.Votes || registrations.Registry.Find(id) is { Votes: true };
+        if (!isVoter || !KnowsWhatItAcknowledged)
+            return;
+        // A write outside consensus that no peer has is left out: the merge brings it back under another number.
         tail.Suspend(peers.All
             .Where(peer => peer.Complete && peer.IsHeard && theirs.IsCurrent(peer.Replica))
             .Select(static peer => peer.Vector)
@@ -36,22 +38,32 @@ internal sealed class ReservedVote(
     public ReplicaRegistry? TryResume(bool isChangePending)
     {
         var (registry, id) = (registrations.Registry, context.Identity.ReplicaId);
-        if (tail.Suspended is not { } owed
-            || !context.Stage.IsServing
-            || registry.Find(id) is not { VoteChanges: 0, Forgotten: false } self
-            || registry.EverVoted.FirstOrDefault(e => e.ReplicaId == owed.Id) is not { KeepsVote: true } former
-            || !(former.Votes || isChangePending))
+        if (tail.Suspended is not { } owed || !context.Stage.IsServing)
             return null;
+        // Only a learner can take a vote, and only one that is still reserved for its former identity.
+        if (registry.Find(id) is not { VoteChanges: 0, Forgotten: false } self)
+            return null;
+        if (registry.EverVoted.FirstOrDefault(e => e.ReplicaId == owed.Id) is not { KeepsVote: true } former)
+            return null;
+        var isVoteNeeded = former.Votes || isChangePending;
+        if (!isVoteNeeded || !TryCatchUp(owed, id))
+            return null;
+        var changes = former.VoteChanges + (former.Votes ? 0 : 1);
+        return registry.With(self with { FirstId = former.VoterId, VoteChanges = changes });
+    }
+
+    // True once everything that the former identity acknowledged is back, and is synced.
+    private bool TryCatchUp(AcknowledgedItem owed, ReplicaId id)
+    {
         if (_caughtUp.Written != id)
         {
-            if (!causality.Covers(owed.Position) || (owed.NeedsValues && contents.Keyspace.Missing.Now > 0))
-                return null;
+            if (!causality.Covers(owed.Position))
+                return false;
+            if (owed.NeedsValues && contents.Keyspace.Missing.Now > 0)
+                return false;
             tail.Resume(owed);
             _caughtUp.Written = id;
         }
-        var changes = former.VoteChanges + (former.Votes ? 0 : 1);
-        return _caughtUp.Claimed == id
-            ? registry.With(self with { FirstId = former.VoterId, VoteChanges = changes })
-            : null;
+        return _caughtUp.Claimed == id;
     }
 }

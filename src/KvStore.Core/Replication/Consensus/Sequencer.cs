@@ -72,6 +72,8 @@ public sealed class Sequencer
     /// <summary>False if only the leader that drafted a change of definitions can apply it.</summary>
     public bool CarriesDefinitions => _context.Has(Capability.DefinitionsInConsensus);
 
+    private bool HasTerm => Term != VersionStamp.None;
+
     /// <summary>Counts the voters that are alive, and finds the leader that a majority follows.</summary>
     public MajorityView CountVoters() => _leadership.Among(_electorate.Voters, _electorate.Size);
 
@@ -88,7 +90,7 @@ public sealed class Sequencer
             _recovery = (_leadership.Changes, _context.ElapsedMs + _context.Times.TimeoutMs);
         if (_context.ElapsedMs >= _recovery.UntilMs)
             return false;
-        if (Term != VersionStamp.None || !_proposer.IsTailLeft() || !HearsVoters(ConsistencyLevel.Quorum))
+        if (HasTerm || !_proposer.IsTailLeft() || !HearsVoters(ConsistencyLevel.Quorum))
             _recovery.UntilMs = 0;
         return _recovery.UntilMs > 0;
     }
@@ -99,7 +101,7 @@ public sealed class Sequencer
         if (!_leadership.IsLeading || !HearsVoters(ConsistencyLevel.Quorum))
             return false;
         _proposer.Acquire();
-        return Term != VersionStamp.None && _proposer.Open is null;
+        return HasTerm && _proposer.Open is null;
     }
 
     /// <summary>Whether the clock reservation allows a draft to write. If not, this extends it.</summary>
@@ -190,11 +192,16 @@ public sealed class Sequencer
     }
 
     /// <summary>Why a request has waited although enough voters answer, for an error; null if too few do.</summary>
-    public string? DescribeDelay(ConsistencyLevel level) => Answering(level).Count() < Needed(level) ? null
-        : !_leadership.IsLeading ? "is still catching up with its peers"
-        : Term == VersionStamp.None ? "is still waiting for a majority to store its term"
-        : !_writes.MayStamp ? "is waiting for its disk"
-        : "is busy with earlier requests";
+    public string? DescribeDelay(ConsistencyLevel level)
+    {
+        if (Answering(level).Count() < Needed(level))
+            return null;
+        if (!_leadership.IsLeading)
+            return "is still catching up with its peers";
+        if (!HasTerm)
+            return "is still waiting for a majority to store its term";
+        return _writes.MayStamp ? "is busy with earlier requests" : "is waiting for its disk";
+    }
 
     private Action<Mutations> CommitOf(DefinitionSet changes) =>
         _ => _stream.Definitions.Commit(changes, isLeader: true);
@@ -202,9 +209,9 @@ public sealed class Sequencer
     // At level all, a round that a majority has committed still waits for the others.
     private IEnumerable<RegisteredReplica> Answering(ConsistencyLevel level)
     {
-        var isInRound = _proposer.Open is not null || (level == ConsistencyLevel.All && Term != VersionStamp.None);
-        return _electorate.Voters.Where(voter =>
-            IsAlive(voter) && (isInRound ? _proposer.HasAcknowledged(voter) : _electorate.HasInstalled(voter)));
+        var isInRound = _proposer.Open is not null || (level == ConsistencyLevel.All && HasTerm);
+        var alive = _electorate.Voters.Where(IsAlive);
+        return isInRound ? alive.Where(_proposer.HasAcknowledged) : alive.Where(_electorate.HasInstalled);
     }
 
     private int Needed(ConsistencyLevel level) =>

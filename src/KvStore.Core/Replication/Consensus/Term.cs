@@ -58,10 +58,13 @@ internal sealed class Term(VersionStamp stamp, ulong epoch)
     public long RepeatAtMs { get; set; }
 
     /// <summary>Ends <see cref="Preparing"/>, with the round that recovers a tail if there is one.</summary>
-    public void EndPreparing(Round? round, int majority) =>
-        Phase = Phase is Preparing preparing && preparing.Promises.Count >= majority
-            ? round is null ? new Prepared() : new Reproposing(round)
-            : throw new CorruptStateException("A term began twice, or without the promises of a majority.");
+    public void EndPreparing(Round? round, int majority)
+    {
+        CorruptStateException.ThrowUnless(
+            Phase is Preparing preparing && preparing.Promises.Count >= majority,
+            "A term began twice, or without the promises of a majority.");
+        Phase = round is null ? new Prepared() : new Reproposing(round);
+    }
 
     public void Propose(Round round) => Phase = Phase switch
     {

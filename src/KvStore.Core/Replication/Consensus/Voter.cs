@@ -102,10 +102,14 @@ internal sealed class Voter(
     public VersionVector Beyond() => outOfOrder.Held();
 
     /// <summary>Whether this replica has caught up with another voter, so that its promise counts.</summary>
-    public bool HasAllOf(Promise promise) =>
-        stream.Causality.Covers(promise.Position) && outOfOrder.Covers(promise.Replica, promise.Beyond)
-        && renewed.HasCommitted(promise.Replica, tail.Committed)
-        && renewed.TryGather(promise.Replica, promise.Tail?.Entry);
+    public bool HasAllOf(Promise promise)
+    {
+        if (!stream.Causality.Covers(promise.Position) || !outOfOrder.Covers(promise.Replica, promise.Beyond))
+            return false;
+        // The mutations may have renewed values that had expired here. Those are fetched only after the mutations.
+        return renewed.HasCommitted(promise.Replica, tail.Committed)
+            && renewed.TryGather(promise.Replica, promise.Tail?.Entry);
+    }
 
     /// <summary>Fetches whatever keeps these promises from counting.</summary>
     public void Fetch(IEnumerable<Promise> promises)

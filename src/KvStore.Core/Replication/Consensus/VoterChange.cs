@@ -17,15 +17,18 @@ internal static class VoterChange
     {
         var earlier = from.EverVoted.ToDictionary(static e => e.VoterId);
         var old = from.EverVoted.Where(static e => e.Votes && !e.IsGone).Select(static e => e.VoterId).ToHashSet();
-        var changed = to.EverVoted
-            .Where(e => (earlier.GetValueOrDefault(e.VoterId) ?? from.Find(e.VoterId)) is var before
-                && before is not { IsGone: true }
-                && e.VoteChanges != (before?.VoteChanges ?? 0))
-            .Select(static e => e.VoterId)
-            .ToHashSet();
+        var changed = to.EverVoted.Where(HasChanged).Select(static e => e.VoterId).ToHashSet();
         // The worst set has every changed replica that is not synced, and none that is.
         var synced = old.Except(changed).Count(isSynced);
         var missing = old.Union(changed).Count(id => !isSynced(id));
         return new Voters(old.Count).IsMajority(old.Count(isSynced)) && synced >= missing;
+
+        bool HasChanged(RegisteredReplica entry)
+        {
+            var before = earlier.GetValueOrDefault(entry.VoterId) ?? from.Find(entry.VoterId);
+            if (before is null)
+                return entry.VoteChanges != 0;
+            return !before.IsGone && entry.VoteChanges != before.VoteChanges;
+        }
     }
 }

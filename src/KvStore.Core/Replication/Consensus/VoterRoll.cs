@@ -13,6 +13,8 @@ internal sealed class VoterRoll(ReplicaContext context, Registrations registrati
     private IEnumerable<RegisteredReplica> Unclaimed => Registry.ReservedVotes
         .Where(e => !peers.All.Any(peer => peer.Name == e.Name && !peer.Ready && peer.IsHeard));
 
+    private bool AreAllTakingPart => FindAbsent(Registry) is null;
+
     /// <summary>Whether this replica, which has loaded, may become an additional voter.</summary>
     public bool MayTake()
     {
@@ -20,11 +22,13 @@ internal sealed class VoterRoll(ReplicaContext context, Registrations registrati
         if (Registry.Find(self) is { VoteChanges: > 0 } || Registry.ReservedVotes.Any())
             return false;
         var others = Registry.Current.Where(e => e.ReplicaId != self).ToList();
-        // With the first replica the generation has begun. Where all voters were forgotten, one is the first again.
-        return others.Exists(static e => e.VoteChanges > 0)
-            ? context.Settings.TakesVote && FindAbsent(Registry) is null
-            : others.Count == 0 || (registrations.AgreedReports() is not null
-                && !others.Exists(e => e.Complete && e.ReplicaId < self));
+        if (others.Exists(static e => e.VoteChanges > 0))
+            return context.Settings.TakesVote && AreAllTakingPart;
+        // Nobody has the vote: the generation has just begun, or all voters were forgotten.
+        if (others.Count == 0)
+            return true;
+        // If all agree on the registry, the loaded replica with the lowest id becomes the first voter.
+        return registrations.AgreedReports() is not null && !others.Exists(e => e.Complete && e.ReplicaId < self);
     }
 
     /// <summary>A registry in which this learner has a new or a reserved vote; null if it may take none.</summary>
@@ -34,28 +38,31 @@ internal sealed class VoterRoll(ReplicaContext context, Registrations registrati
         if (Registry.Find(context.Identity.ReplicaId) is not { VoteChanges: 0 } self)
             return null;
         var hasMajority = HasMajority(electorate);
-        if (MayTake() || (hasMajority && electorate.AwaitsVote && RefillsGroup(self)))
+        if (MayTake() || (hasMajority && RefillsGroup(electorate, self)))
             return Registry.With(self with { VoteChanges = 1 });
         var reserved = Unclaimed.MinBy(e => e.Name != self.Name);
         // If its own predecessor still votes, that vote is the one to take.
         if (reserved is null || !context.Settings.TakesVote || HasPredecessor(self))
             return null;
         // Without a majority here, the owner of the vote may have returned to one elsewhere.
-        return hasMajority || (reserved.Name == self.Name && FindAbsent(Registry) is null)
-            ? Registry.Release([reserved]).With(self with { VoteChanges = 1 })
-            : null;
+        var mayTake = hasMajority || (reserved.Name == self.Name && AreAllTakingPart);
+        return mayTake ? Registry.Release([reserved]).With(self with { VoteChanges = 1 }) : null;
     }
 
     /// <summary>
     /// A registry without a reserved vote that only enlarges the majority; null if there is none. Every majority of an
     /// even number of voters has a majority of the rest, so that vote could never complete one.
     /// </summary>
-    public ReplicaRegistry? DropSurplusVote(Electorate electorate) =>
-        electorate.Size % 2 == 0 && electorate.Size > context.LeastVoters && electorate.IsVoting
-        && Unclaimed.FirstOrDefault() is { } reserved && !Registry.Current.Any(e => e.Name == reserved.Name)
-        && HasMajority(electorate) && FindAbsent(Registry) is null
-            ? Registry.Release([reserved])
-            : null;
+    public ReplicaRegistry? DropSurplusVote(Electorate electorate)
+    {
+        var hasSurplus = electorate.Size % 2 == 0 && electorate.Size > context.LeastVoters;
+        if (!hasSurplus || !electorate.IsVoting)
+            return null;
+        // A registered replica with the same name may still take the vote.
+        if (Unclaimed.FirstOrDefault() is not { } reserved || Registry.Current.Any(e => e.Name == reserved.Name))
+            return null;
+        return HasMajority(electorate) && AreAllTakingPart ? Registry.Release([reserved]) : null;
+    }
 
     /// <summary>Gives a replica the vote, or takes it from one, or both in one step.</summary>
     /// <param name="added">The name of the one that is to vote; null for none.</param>
@@ -70,10 +77,10 @@ internal sealed class VoterRoll(ReplicaContext context, Registrations registrati
             if (name is null)
                 continue;
             var named = Registry.Current.Where(e => e.Name == name).ToList();
+            if (named.Count == 0)
+                return $"No replica is registered as '{name}'.";
             if (named.Find(e => e.Complete && e.Votes != votes) is not { } entry)
-                return named.Count == 0 ? $"No replica is registered as '{name}'."
-                    : votes ? $"'{name}' is already a voter, or is still loading."
-                    : $"'{name}' is not a voter.";
+                return votes ? $"'{name}' is already a voter, or is still loading." : $"'{name}' is not a voter.";
             changed = changed.With(entry with { VoteChanges = entry.VoteChanges + 1 });
         }
         if (FindAbsent(changed) is { } absent)
@@ -101,11 +108,16 @@ internal sealed class VoterRoll(ReplicaContext context, Registrations registrati
     private RegisteredReplica? FindAbsent(ReplicaRegistry registry) => registry.Current.FirstOrDefault(
         e => e.VoteChanges > 0 && e.ReplicaId != context.Identity.ReplicaId && !CanTakePart(e));
 
-    // Its predecessor's vote is gone, and one more than an even number of voters have the same majority.
-    private bool RefillsGroup(RegisteredReplica self) =>
-        !Registry.ReservedVotes.Any()
-        && !HasPredecessor(self)
-        && Registry.Current.Count(static e => e.Votes) % 2 == 0;
+    // Whether this replica replaces a voter whose vote is gone, without enlarging the majority.
+    private bool RefillsGroup(Electorate electorate, RegisteredReplica self)
+    {
+        if (!electorate.AwaitsVote)
+            return false;
+        if (Registry.ReservedVotes.Any() || HasPredecessor(self))
+            return false;
+        // An even number of voters has the same majority as one voter more.
+        return Registry.Current.Count(static e => e.Votes) % 2 == 0;
+    }
 
     private bool HasMajority(Electorate electorate) => electorate.Total.IsMajority(electorate.Voters.Count(
         e => (e.ReplicaId == context.Identity.ReplicaId || CanTakePart(e)) && electorate.HasInstalled(e)));
