@@ -135,7 +135,7 @@ public sealed class CopyWait
     /// Whether mutations of a deposed leader must be dropped, because it may be dead and no peer has them. No client
     /// was told of them then, and they could undo later writes. If it lives, they are fetched once it answers.
     /// </summary>
-    internal bool IsFenced(Mutations message)
+    internal bool IsFromDeposedLeader(Mutations message)
     {
         if (State <= CopyState.Pending || message.Origin == _context.Leader.Leader)
             return false;

@@ -230,7 +230,7 @@ internal sealed partial class MutationStream
         // Voters that were forgotten may go on committing, under the numbers that the others use too.
         if (message.Origin == peers.Registrations.CommitOrigin)
             return peers.Registry.IsCurrent(message.Sender);
-        if (CopyWait.IsFenced(message))
+        if (CopyWait.IsFromDeposedLeader(message))
             return false;
         // A late registration costs nothing: what was refused shows as a gap, and is asked for again.
         return peers.Registry.IsCurrent(message.Origin)

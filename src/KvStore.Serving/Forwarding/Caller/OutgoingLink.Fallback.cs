@@ -27,7 +27,7 @@ internal sealed partial class OutgoingLink
             if (handle is { Unrepeatable: > 0, Replies.Count: 0 })
             {
                 _givenUp.Add(handle);
-                link.Fence();
+                link.SetBarrier();
             }
             else
             {
@@ -36,10 +36,10 @@ internal sealed partial class OutgoingLink
         }
     }
 
-    /// <summary>Ends the writes that were given up, if the link's fence holds.</summary>
+    /// <summary>Ends the writes that were given up, once the link has passed its barrier.</summary>
     public void EndGivenUp()
     {
-        if (_givenUp.Count > 0 && link.IsFenced)
+        if (_givenUp.Count > 0 && link.HasPassedBarrier)
             LoseGivenUp();
     }
 

@@ -58,7 +58,7 @@ internal sealed class Link(LinkAddress address, int maxSegmentBytes, Func<long> 
     private readonly List<ReadOnlyMemory<byte>> _pieces = [];
     private ByteWriter _open = new(InitialBytes);
     private long _acknowledged;
-    private long _fence;
+    private long _barrier;
     private long _received;
     private long _bytesInFlight;
     private long _bytesToAcknowledge;
@@ -108,8 +108,8 @@ internal sealed class Link(LinkAddress address, int maxSegmentBytes, Func<long> 
     /// <summary>The other end has received the segments up to this one.</summary>
     public long Acknowledged => _acknowledged;
 
-    /// <summary>True if the callee runs nothing more before it has the frames up to the <see cref="Fence"/>.</summary>
-    public bool IsFenced => _acknowledged >= _fence || Lease.HasRunOut;
+    /// <summary>True if the callee runs nothing more before it has the frames up to the barrier.</summary>
+    public bool HasPassedBarrier => _acknowledged >= _barrier || Lease.HasRunOut;
 
     /// <summary>True if a <see cref="FrameKind.Position"/> must follow the frames of this round.</summary>
     public bool OwesPosition { get; set; }
@@ -124,7 +124,7 @@ internal sealed class Link(LinkAddress address, int maxSegmentBytes, Func<long> 
     public void AcknowledgeAtOnce() => _bytesToAcknowledge = maxSegmentBytes;
 
     /// <summary>Renews the callee's lease no more until it has the frames that were written so far.</summary>
-    public void Fence() => _fence = NextSegment - (_open.Length > 0 ? 0 : 1);
+    public void SetBarrier() => _barrier = NextSegment - (_open.Length > 0 ? 0 : 1);
 
     /// <summary>Queues a frame, or a part of one, for the next <see cref="Flush"/>.</summary>
     public void Write(ReadOnlySpan<byte> frame, bool isLast = true)
@@ -172,7 +172,7 @@ internal sealed class Link(LinkAddress address, int maxSegmentBytes, Func<long> 
             _repeatAfterMs = FirstRepeatMs;
         SilentMs = 0;
         // A callee that does not hear its caller gets no newer lease, so the caller can soon do without it.
-        var awaited = Math.Max(_fence, _inFlight.Count > 0 ? _acknowledged + 1 : _acknowledged);
+        var awaited = Math.Max(_barrier, _inFlight.Count > 0 ? _acknowledged + 1 : _acknowledged);
         if (!address.IsFromCaller || segment.Acknowledged >= awaited)
             Lease.Receive(segment.CalleeMs);
         while (_acknowledged < segment.Acknowledged && _inFlight.TryDequeue(out var arrived))
