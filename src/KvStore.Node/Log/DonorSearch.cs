@@ -1,5 +1,5 @@
 using KvStore.Core;
-using KvStore.Core.Replication.Lifecycle;
+using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Persisting;
 
@@ -27,12 +27,11 @@ internal sealed class DonorSearch(FolderSurvey survey, string name, long startMs
     public long DeadlineMs { get; private set; } = startMs + PatienceMs;
 
     /// <summary>The readable records count as surviving if they can be merged.</summary>
-    public DiscardEvidence Evidence => new()
+    public Survivors Survivors => new(Witnesses.Count(), new Voters(Voters))
     {
-        IsCovered = CanMerge && survey.Unreadable is { } position
+        HaveAllWrites = CanMerge && survey.Unreadable is { } position
             && Donors.Any(donor => IsIntact(donor) && donor.Applied.CoversCollected(position)),
-        HasWitnesses = DiscardRule.AreEnough(Witnesses.Count(), Voters),
-        AreCommitsCovered = Witnesses.Select(CommitOf)
+        HaveAllCommits = Witnesses.Select(CommitOf)
             .Any(number => (CanMerge ? survey.CommitsAfter(number) : number) >= survey.LastCommit),
     };
 

@@ -244,7 +244,7 @@ internal sealed class FolderRepair(
     private bool FallsBack(DonorSearch search, PeerMessage message)
     {
         Record.Hear(message);
-        var isNeedless = DiscardRule.Decide(search.Evidence) != DiscardVerdict.Keep;
+        var isNeedless = DiscardRule.Allows(new Finding.Damage(search.Survivors, IsAccepted: false));
         var isExhausted = search.Donors.Count > 0 && !Record.IsBusy;
         var hasFailed = isExhausted || !Record.IsRunning;
         if (Record.IsWriting || !(isNeedless || hasFailed))
@@ -278,7 +278,7 @@ internal sealed class FolderRepair(
 
     private void Decide(DonorSearch search)
     {
-        var verdict = DiscardRule.Decide(search.Evidence with { IsChosen = Salvage.IsAccepted });
+        var verdict = DiscardRule.Decide(new Finding.Damage(search.Survivors, Salvage.IsAccepted));
         if (verdict == DiscardVerdict.Keep)
         {
             Salvage.Question = search.Donors.Count == 0 ? null : search.Question;

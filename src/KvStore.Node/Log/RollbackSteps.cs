@@ -1,7 +1,7 @@
 using KvStore.Core.Log;
 using KvStore.Core.Log.Reading;
 using KvStore.Core.Replication;
-using KvStore.Core.Replication.Persisting;
+using KvStore.Core.Replication.Lifecycle;
 using KvStore.Node.Polling;
 using KvStore.Node.Reporting;
 

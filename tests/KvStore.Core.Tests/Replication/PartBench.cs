@@ -62,7 +62,7 @@ internal sealed class PartBench
     {
         Peers.MemberUp(status.Member);
         var peer = Peers.Learn(status, out _).ShouldNotBeNull();
-        peer.Note(status);
+        peer.Note(status, Context.Time.WallMs);
         Peers.Health.OnStatus(status, isOfThisDatabase: true);
         return peer;
     }

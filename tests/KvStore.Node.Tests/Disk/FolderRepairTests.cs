@@ -154,7 +154,7 @@ public sealed class FolderRepairTests : NodeSpec
         search.Hear(new RegistryUpdate(new(9), registry), nowMs: 0);
         search.Hear(status, nowMs: 0);
 
-        search.Evidence.HasWitnesses.ShouldBe(isWitness);
+        search.Survivors.AreEnough.ShouldBe(isWitness);
     }
 
     private static DonorSearch Search() =>

@@ -31,6 +31,8 @@ internal sealed class ReplicaContext
 
     public ReplicaStage Stage { get; } = new();
 
+    public FoundingHolds Founding { get; } = new();
+
     public ClockReservation Reservation { get; }
 
     public Durability Durability { get; }

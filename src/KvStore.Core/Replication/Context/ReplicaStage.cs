@@ -2,18 +2,10 @@ using static KvStore.Core.Replication.Context.LifecycleState;
 
 namespace KvStore.Core.Replication.Context;
 
-/// <summary>What the keyspaces had collected from which the entries of a replica that loads have come.</summary>
+/// <summary>The tombstones that the donors of a load had collected.</summary>
 /// <param name="Collected">What every registered replica had synced.</param>
 /// <param name="Clock">The watermark.</param>
 internal sealed record LoadSource(VersionVector Collected, ulong Clock);
-
-/// <summary>An operator's consent to a loss.</summary>
-internal enum Consent
-{
-    None,
-    Asked,
-    Given,
-}
 
 /// <summary>The states of a replica, in their order. A rebuild takes it back to the second or the third.</summary>
 internal abstract record LifecycleState
@@ -53,6 +45,9 @@ internal sealed class ReplicaStage
 
     public bool IsComplete => Progress is CatchingUp or Serving;
 
+    /// <summary>True if the keyspace is complete, and no more of the log is to be replayed.</summary>
+    public bool HasHistory => State is CatchingUp or Serving;
+
     /// <summary>Where the entries of a half-loaded keyspace have come from; null in any other state.</summary>
     public LoadSource? Source => (Progress as Loading)?.Source;
 
@@ -61,13 +56,10 @@ internal sealed class ReplicaStage
     /// <summary>True if the keyspace is incomplete, and the data folder has one that was complete.</summary>
     public bool CanRollBack => LastCopy is LastCopy.InFolder or LastCopy.BeingRestored;
 
-    /// <summary>Whether this replica may found a database on a part of a load.</summary>
-    public Consent PartConsent { get; private set; }
-
-    /// <summary>True while a return has not reached <see cref="ReturnPhase.Saving"/>.</summary>
+    /// <summary>True while a return has writes to merge. Written by <see cref="HeldReturns"/>.</summary>
     public bool HasUnmergedWrites { get; set; }
 
-    /// <summary>True if the last rebuild kept only the writes that the majority lacks.</summary>
+    /// <summary>True if the last rebuild kept only held writes. Written by <see cref="Returning.Rebuild"/>.</summary>
     public bool IsRestOnPeers { get; set; }
 
     /// <inheritdoc cref="Persistence.NeedsDonor"/>
@@ -76,20 +68,11 @@ internal sealed class ReplicaStage
     /// <summary>True while it takes in nothing, for lack of room. Written by <see cref="LoadLimit"/>.</summary>
     public bool HasStoppedLoading { get; set; }
 
-    /// <summary>True on the smaller side of diverged histories, which takes no writes and does not start.</summary>
+    /// <summary>True on the smaller side of diverged histories. Written by <see cref="Disputes"/>.</summary>
     public bool IsDisputed { get; set; }
 
     /// <summary>Null unless a repair is running. Another instance means that the merge must begin again.</summary>
     public PendingSalvage? Salvage { get; set; }
-
-    /// <summary>The address of a node outside the cluster that has a complete copy; null if none is known.</summary>
-    public string? OutsideCopy { get; set; }
-
-    /// <summary>The node whose database an operator has chosen over this replica's, until it has loaded.</summary>
-    public string? ChosenCopy { get; set; }
-
-    /// <inheritdoc cref="Persistence.SeedObstacle"/>
-    public string? SeedObstacle { get; set; }
 
     private LifecycleState Recovered => State is Recovering(var then) ? then : State;
 
@@ -163,19 +146,9 @@ internal sealed class ReplicaStage
             LastCopy = outcome;
     }
 
-    /// <summary>Notes whether an operator is asked to accept a part. Consent lasts until the replica serves.</summary>
-    public void AskForConsent(bool isAsked)
-    {
-        if (PartConsent != Consent.Given)
-            PartConsent = isAsked ? Consent.Asked : Consent.None;
-    }
-
-    public void AcceptPart() => PartConsent = Consent.Given;
-
     public void Complete()
     {
         Require(State is not SettingAside, "complete its keyspace");
-        ChosenCopy = null;
         LastCopy = LastCopy.InKeyspace;
         if (!IsComplete)
             Advance(new CatchingUp());
@@ -187,7 +160,6 @@ internal sealed class ReplicaStage
         Require(!HasUnmergedWrites, "serve before its held writes are merged");
         NeedsDonor = false;
         HasStoppedLoading = false;
-        PartConsent = Consent.None;
         Advance(new Serving());
     }
 

@@ -1,9 +1,8 @@
 namespace KvStore.Core.Replication.Lifecycle;
 
 /// <summary>
-/// From the start of the process to its first answer. A replica without data receives a peer's keyspace. One that has
-/// recovered a keyspace which was complete asks a peer only for what it has missed. Where no replica serves, the one
-/// with most to give begins.
+/// Takes a replica from its start to its first answer. One without data loads a peer's keyspace. One with a complete
+/// keyspace fetches only what it has missed. If no replica serves, the one with the best keyspace begins.
 /// </summary>
 internal sealed class Bootstrap(
     ReplicaContext context,
@@ -19,7 +18,8 @@ internal sealed class Bootstrap(
 {
     public const string MajorityOutOfReach = "the voters have forgotten it, and it cannot reach them to load again";
 
-    private readonly StartQuorum _quorum = new(context, peers.Registrations, peers, groups);
+    private readonly StartQuorum _quorum = new(context, peers, groups);
+    private readonly Donors _donors = new(context, peers);
 
     // The peer with which a complete keyspace catches up, and its mutations when it was chosen.
     private (Peer Donor, VersionVector Applied)? _target;
@@ -28,28 +28,37 @@ internal sealed class Bootstrap(
     /// <inheritdoc cref="Administration.AwaitedMajority"/>
     public string? AwaitedMajority { get; private set; }
 
-    // A node without a log has nothing to go back to, and a cache is more useful in part than not at all.
+    // The keyspace is still being read or saved, or an operator must choose between it and the peers'.
+    private bool MustKeepContents => context.Stage switch
+    {
+        { IsRecovering: true } or { IsDisputed: true, IsComplete: true } => true,
+        { IsSettingAside: true } => true,
+        _ => returns.Held.BlocksLoading,
+    };
+
     private bool HasOnlyPart => context.Stage switch
     {
         { IsComplete: true } or { Salvage: not null } => false,
         { CanRollBack: true } => true,
-        { LastCopy: not LastCopy.None } or { PartConsent: Consent.Given } => false,
+        { LastCopy: not LastCopy.None } => false,
+        _ when context.Founding.PartConsent == Consent.Given => false,
+        // A node without a log is a cache, which is more useful in part than not at all.
         _ => context.Settings.Durable && status.Entries > 0,
     };
 
-    /// <summary>Goes on towards the first answer, as far as what the peers have said allows.</summary>
+    /// <summary>Takes the next step towards serving that the peers' statuses allow.</summary>
     public void Load()
     {
         registrar.HeedForgotten();
         returns.CopyStep();
         AwaitedMajority = null;
-        context.Stage.AskForConsent(isAsked: false);
+        context.Founding.AskForConsent(isAsked: false);
         _quorum.CountVoters();
         if (context.Settings.Group.IsSpare)
             return;
         if (!context.Settings.MergesOnReturn && !context.Stage.IsRecovering)
             returns.Abandon(MergeObstacle.Setting);
-        if (!peers.IsSelfUp || MustKeepContents())
+        if (!peers.IsSelfUp || MustKeepContents)
             return;
         // It neither loads nor registers again, so the group goes on without it.
         if (context.Stage.HasStoppedLoading && peers.Serving().Any())
@@ -61,32 +70,25 @@ internal sealed class Bootstrap(
             BecomeReady();
         if (context.Stage.IsServing || receiver.SyncSession is not null)
             return;
-        if (ChooseDonor() is { } donor)
+        if (_donors.Choose() is { } donor)
             LoadFrom(donor);
         else if (FindObstacleToServingFirst() is { } obstacle)
             AwaitMajority(obstacle);
         else if (HasOnlyPart)
             RecoverFromInterruptedLoad();
-        else if (IsFirstToServe() && (context.Reservation.MayStampOrExtend() || MayServeReads()))
+        else if (IsFirstToServe())
             BeginAlone();
     }
 
-    /// <summary>
-    /// The keyspace is complete: the replica serves as soon as it is registered, or may be read without.
-    /// </summary>
+    /// <summary>Marks the keyspace as complete, and serves it unless something else must happen first.</summary>
     public void BecomeReady()
     {
-        if (context.Stage.IsServing || context.Stage.IsSettingAside)
+        if (context.Stage is { IsServing: true } or { IsSettingAside: true })
             return;
         if (!context.Stage.IsComplete)
-        {
-            context.Stage.Complete();
-            // From now on a sync covers what is held, and the peers are told of it: a start must not take it for half
-            // a keyspace.
-            context.Outbox.Persist(new ReadyItem());
-        }
+            Complete();
         // Registering begins a rebuild if the registry has forgotten this replica.
-        if ((!registrar.EnsureRegistered() && !MayServeReads()) || !context.Stage.IsComplete)
+        if (!TryRegister() || !context.Stage.IsComplete)
             return;
         context.Stage.Salvage?.IsDue = true;
         if (context.Stage.Salvage is not null)
@@ -97,23 +99,28 @@ internal sealed class Bootstrap(
             return;
         if (returns.MergeSlice(groups.Map) is { } receipts)
             registrar.Announce(receipts);
-        if (context.Stage.HasUnmergedWrites)
-            return;
+        if (!context.Stage.HasUnmergedWrites)
+            Serve();
+    }
+
+    private void Complete()
+    {
+        context.Stage.Complete();
+        context.Founding.OnComplete();
+        // The peers now rely on this replica's syncs, so a restart must know that the load has ended.
+        context.Outbox.Persist(new ReadyItem());
+    }
+
+    private void Serve()
+    {
         returns.Rebuild.EndLoading();
+        context.Founding.OnServing();
         _target = null;
         _quorum.Reset();
         context.Reservation.Extend();
         peers.Guard.Check();
         status.Send();
         status.Publish();
-    }
-
-    // The keyspace is still being read or saved, or an operator must choose between it and the peers'.
-    private bool MustKeepContents()
-    {
-        if (context.Stage.IsRecovering || context.Stage is { IsDisputed: true, IsComplete: true })
-            return true;
-        return returns.Held.BlocksLoading || context.Stage.IsSettingAside;
     }
 
     // The minority that serves may be the sick part. The rest of its writes then arrive as after a partition.
@@ -137,15 +144,14 @@ internal sealed class Bootstrap(
     // The values that they have replaced are gone, so dropping them takes a rebuild.
     private bool KeepsUncopiedWrites()
     {
-        var verdict = returns.Uncopied.JudgeRebuild(DiscardRule.AreEnough);
+        var uncopied = returns.Uncopied;
+        var verdict = uncopied.JudgeRebuild(static rest => DiscardRule.Allows(new Finding.UncopiedTail(rest)));
         if (verdict == UncopiedVerdict.Discard)
         {
             _target = null;
-            context.Counters.Lost += returns.Uncopied.Discarded;
+            context.Counters.Lost += uncopied.Discarded;
             registrar.TryRebuild(
-                DiscardCause.Uncopied,
-                new() { HasWitnesses = true, AreCommitsCovered = true },
-                "its last writes were never acknowledged");
+                new Finding.UncopiedTail(uncopied.Survivors), "its last writes were never acknowledged");
         }
         return verdict == UncopiedVerdict.Keep;
     }
@@ -153,13 +159,15 @@ internal sealed class Bootstrap(
     private void LoadFrom(Peer donor)
     {
         rollback.Cancel();
-        // Its registry is on its way, it is about to learn that it is not in it any more, or it can't register: then
-        // not for long.
+        // The donor's registry has not arrived yet, or the donor is about to learn that it was forgotten.
         if (!peers.Registry.IsCurrent(donor.Replica))
             return;
         if (!context.Stage.IsComplete && !peers.Registrations.IsRegistered)
             peers.Registrations.Donor = donor.ReplicaId;
-        if ((!registrar.EnsureRegistered() && !MayServeReads()) || !peers.Registrations.IsAgreed(donor.Replica))
+        if (!TryRegister())
+            return;
+        // Until the donor knows of this replica, it may collect tombstones without it.
+        if (!peers.Registrations.IsAgreed(donor.Replica))
             return;
         if (context.Stage.IsComplete)
             CatchUp(donor);
@@ -167,50 +175,10 @@ internal sealed class Bootstrap(
             receiver.Start(donor, SyncSessionReason.Loading);
     }
 
-    private void AwaitMajority(string obstacle)
-    {
-        AwaitedMajority = obstacle;
-        // The rest of a split cluster recognises this node by its registration.
-        if (context.Stage.IsComplete)
-            registrar.EnsureRegistered();
-    }
-
-    private void RecoverFromInterruptedLoad()
-    {
-        var mayFindCopy = peers.All.Any(p => p.Complete && IsCandidate(p)) || !HaveAllNothingToGive();
-        if (mayFindCopy)
-            return;
-        if (context.Stage.CanRollBack)
-        {
-            rollback.Begin();
-            return;
-        }
-        var donor = peers.Registry.Find(peers.Registry.Find(context.Identity.ReplicaId)?.Donor ?? ReplicaId.None);
-        var source = donor is null ? "" : $" from '{donor.Name}'";
-        AwaitedMajority =
-            $"its load{source} was interrupted after {status.Entries} entries, and no node that it sees has the rest";
-        context.Stage.AskForConsent(isAsked: true);
-    }
-
-    private void BeginAlone()
-    {
-        // Of a keyspace that is not complete no vector says what it lacks: it must not pass for one of the generation
-        // that it was to load from.
-        if (peers.Registry.Generation == 0 || !context.Stage.IsComplete)
-        {
-            registrar.BeginGeneration();
-            definitions.Found();
-        }
-        BecomeReady();
-    }
-
-    /// <summary>
-    /// What the peer held when it was first seen is asked for by number. Where no backlog reaches back that far, a
-    /// session begins.
-    /// </summary>
+    // Fetches the mutations that the donor had when it was chosen. If no backlog has them, a sync session begins.
     private void CatchUp(Peer donor)
     {
-        if (_target is not var (chosen, applied) || !CanStillDonate(chosen, rival: donor))
+        if (_target is not var (chosen, applied) || !_donors.CanStillDonate(chosen, best: donor))
             _target = (donor, applied = donor.Vector);
         if (stream.Origins.Vector().Covers(applied))
         {
@@ -225,77 +193,60 @@ internal sealed class Bootstrap(
         stream.Backfills.RequestAll();
     }
 
-    private bool CanStillDonate(Peer chosen, Peer rival)
+    private void AwaitMajority(string obstacle)
     {
-        if (peers.Find(chosen.Replica) != chosen || !chosen.Ready)
-            return false;
-        if (!chosen.IsReachable || !chosen.IsHeard)
-            return false;
-        return !chosen.Health.IsStuck || rival.Health.IsStuck;
+        AwaitedMajority = obstacle;
+        // The rest of a split cluster recognises this node by its registration.
+        if (context.Stage.IsComplete)
+            registrar.EnsureRegistered();
     }
 
-    private Peer? ChooseDonor() =>
-        peers.Serving()
-            .Where(p => HoldsCollected(p) && !IsLeftOut(p) && (!context.Stage.IsComplete || p.IsHeard))
-            .OrderBy(static p => p.Health.IsStuck)
-            .ThenBy(p => peers.Registrations.IsAgreed(p.Replica) ? 0 : peers.Registry.IsCurrent(p.Replica) ? 1 : 2)
-            .ThenBy(static p => p.Sync.Failures)
-            // A peer whose clock is wrong is not eligible.
-            .ThenBy(static p => !p.Leader.IsEligible)
-            // One that has just started may be in a crash loop.
-            .ThenBy(p => context.NowMs - p.StartedMs < context.Settings.SilenceMs)
-            .ThenBy(static p => p.Member, StringComparer.Ordinal)
-            .FirstOrDefault();
-
-    private bool IsCandidate(Peer peer) => peer.IsReachable && HasUsableContents(peer);
-
-    private bool HaveAllNothingToGive() => peers.Members.All(m => HasNothingToGive(m.Key, m.Value));
-
-    private bool HasUsableContents(Peer peer) =>
-        !peers.HasDivergentHistory(peer) && HoldsCollected(peer) && !IsLeftOut(peer);
-
-    // One that serves a keyspace which lacks what was collected here gives that up as soon as another serves.
-    private bool HoldsCollected(Peer peer) =>
-        !context.Stage.IsComplete || peer.Vector.CoversCollected(context.Watermark.Collected);
-
-    /// <summary>
-    /// Whether a peer serves a keyspace that can be asked for nothing, as one does that can't register because its disk
-    /// is full: one that has a complete keyspace itself does not wait for it for ever.
-    /// </summary>
-    private bool IsLeftOut(Peer peer) =>
-        context.Stage.IsComplete
-            && (peer.Health.IsStuck || context.ElapsedMs - peer.UnregisteredSinceMs >= context.Settings.SilenceMs);
-
-    /// <summary>
-    /// Whether a member need not be waited for: it says that it is loading too, or it has been silent for so long that
-    /// waiting on would only keep all waiting.
-    /// </summary>
-    private bool HasNothingToGive(string member, OtherMember state)
+    private void RecoverFromInterruptedLoad()
     {
-        var peer = peers.All.FirstOrDefault(p => p.Member == member);
-        var cannotDonate = peer is not null && !(peer.Ready && HasUsableContents(peer));
-        var silentMs = Math.Min(peer?.Health.StatusAgeMs ?? long.MaxValue, context.ElapsedMs - state.SinceMs);
-        return (state.Reachable && cannotDonate) || silentMs >= context.Settings.SilenceMs;
+        if (_donors.HasCompleteCandidate() || _donors.MayAnyMemberDonate())
+            return;
+        if (context.Stage.CanRollBack)
+        {
+            rollback.Begin();
+            return;
+        }
+        AwaitedMajority =
+            $"{NameLoad()} was interrupted after {status.Entries} entries, and no node that it sees has the rest";
+        context.Founding.AskForConsent(isAsked: true);
     }
 
-    /// <summary>
-    /// Where all are loading one must begin: one whose keyspace has served before any that was emptied, then the one
-    /// with most entries, then the lowest incarnation. A majority with complete copies waits only briefly for a member
-    /// that is dead or stuck: two of them that both begin merge as after a partition.
-    /// </summary>
+    private string NameLoad() =>
+        peers.Registry.Find(context.Identity.ReplicaId) is { } own && peers.Registry.Find(own.Donor) is { } donor
+            ? $"its load from '{donor.Name}'"
+            : "its load";
+
+    // A majority with complete copies waits only briefly for a member that is dead or stuck. If two of them begin,
+    // they merge as after a partition.
     private bool IsFirstToServe()
     {
-        var better = peers.All
-            .Where(IsCandidate)
-            .Count(p => (p.Complete, p.Entries, context.Identity.Incarnation)
-                .CompareTo((context.Stage.IsComplete, status.Entries, p.Replica)) >= 0);
-        return (better == 0 && HaveAllNothingToGive()) || _quorum.HasWaitedFor(better);
+        var better = _donors.CountBetter(status.Entries);
+        var isBest = better == 0 && !_donors.MayAnyMemberDonate();
+        return isBest || _quorum.HasWaitedFor(better);
     }
 
-    /// <summary>
-    /// A complete keyspace may be read though this process is not registered, and writes are refused: its disk may be
-    /// full, so that a registration can't be stamped, or another live node has its name or its data.
-    /// </summary>
+    private void BeginAlone()
+    {
+        if (!context.Reservation.MayStampOrExtend() && !MayServeReads())
+            return;
+        // No vector says what an incomplete keyspace lacks, so it must not pass for one of its old generation.
+        if (peers.Registry.Generation == 0 || !context.Stage.IsComplete)
+        {
+            registrar.BeginGeneration();
+            definitions.Found();
+        }
+        BecomeReady();
+    }
+
+    // True if this replica is registered, or may go on without.
+    private bool TryRegister() => registrar.EnsureRegistered() || MayServeReads();
+
+    // A replica cannot register if its disk is full, or another live node has its name or its data. Its complete
+    // keyspace may still be read.
     private bool MayServeReads()
     {
         if (!context.Stage.IsComplete)

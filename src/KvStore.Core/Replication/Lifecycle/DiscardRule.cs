@@ -1,81 +1,82 @@
 namespace KvStore.Core.Replication.Lifecycle;
 
-// One pure function decides whether a replica may give up its data. It compares that data with the peers that would
-// survive it, and the first row that applies is the verdict:
+// One pure function decides whether a replica gives up its data, and what it keeps. Its callers report a Finding, and
+// Registrar carries out the plan. The tests pin its decisions in a table (discards.txt).
 //
-//   Evidence                                                    Verdict
-//   An operator has chosen the survivors.                       Set aside, and rebuild.
-//   They have everything that the replica has.                  Rebuild.
-//   Enough of them are intact voters, with all its commits.     Rebuild, and merge the rest or set it aside.
-//   They have an older database, and its own was an accident.   Set aside, and rebuild.
-//   It is a part of a load, and its folder has a whole copy.    Set aside, and roll the load back.
-//   Anything else.                                              Keep the data, and ask an operator.
+// A replica may give up its data if:
+// * an operator has chosen the peers that would survive it;
+// * they have everything that it has;
+// * enough of them are intact voters, with all its commits;
+// * its database is an accident beside theirs, or nobody serves it any more; or
+// * it is a part of a load, and the folder has a complete keyspace.
 //
-// The question arises when a replica is forgotten, finds damage, has missed collected tombstones, or meets another
-// generation. After a fork of consensus, each side has commits that the other lacks, so the answer is always to ask.
+// Otherwise it keeps the data, and asks an operator. Time is never evidence. After a fork of consensus, each side has
+// commits that the other lacks, so the answer is always to ask. Until the operator answers, the two sides exchange no
+// data and no votes, and Disputes describes both. Nothing of a dispute is stored, because a restart finds it again.
 //
-// Until the operator answers, the two sides exchange no data and no votes, and Disputes describes both. Nothing of a
-// dispute is stored, because a restart finds it again.
-
-/// <summary>Whether a replica may give up its data, and why.</summary>
-public enum DiscardVerdict
-{
-    /// <summary>It keeps the data, and asks an operator.</summary>
-    Keep,
-
-    /// <summary>The survivors have all of it.</summary>
-    Covered,
-
-    /// <summary>The survivors have every commit. The other writes are merged, or set aside.</summary>
-    Outvoted,
-
-    /// <summary>It belongs to a second database that was founded by accident, and is set aside.</summary>
-    Superseded,
-
-    /// <summary>An operator has chosen the survivors, so it is set aside.</summary>
-    Chosen,
-
-    /// <summary>It is a part of a load, and is set aside for the complete keyspace that the load replaced.</summary>
-    RolledBack,
-}
-
-/// <summary>A replica's data, compared with that of the peers that would survive it. Unknown facts are false.</summary>
-public readonly record struct DiscardEvidence
-{
-    /// <summary>They have every write that it has, including the intact records after any damage.</summary>
-    public bool IsCovered { get; init; }
-
-    /// <summary>They are intact voters of its database, and <see cref="DiscardRule.AreEnough">enough</see>.</summary>
-    public bool HasWitnesses { get; init; }
-
-    /// <summary>They have every commit that it is known to have.</summary>
-    public bool AreCommitsCovered { get; init; }
-
-    /// <summary>They serve an older database, beside which its own never became established.</summary>
-    public bool IsAccidental { get; init; }
-
-    /// <summary>An operator has decided for them.</summary>
-    public bool IsChosen { get; init; }
-
-    /// <summary>No peer survives it, but it is incomplete, and its own folder has a complete keyspace.</summary>
-    public bool HasOlderCopy { get; init; }
-}
+// Whatever the plan keeps, the data folder also keeps the old keyspace until the new one is complete (LoadRollback).
 
 /// <summary>The only rule by which a replica gives up data.</summary>
 public static class DiscardRule
 {
-    /// <summary>Decides from the evidence alone. Time is no evidence.</summary>
-    public static DiscardVerdict Decide(DiscardEvidence evidence) => evidence switch
+    /// <summary>Whether a finding lets a replica give up its data, and why.</summary>
+    public static DiscardVerdict Decide(Finding finding) => finding switch
     {
-        { IsChosen: true } => DiscardVerdict.Chosen,
-        { IsCovered: true } => DiscardVerdict.Covered,
-        { HasWitnesses: true, AreCommitsCovered: true } => DiscardVerdict.Outvoted,
-        { IsAccidental: true } => DiscardVerdict.Superseded,
-        { HasOlderCopy: true } => DiscardVerdict.RolledBack,
+        Finding.ForgottenByCommand or Finding.DroppedFromRegistry or Finding.Overruled => DiscardVerdict.Chosen,
+        Finding.OtherDatabase { IsChosen: true } or Finding.Damage { IsAccepted: true } => DiscardVerdict.Chosen,
+        Finding.ForgottenByVote => DiscardVerdict.Outvoted,
+        Finding.OtherDatabase { IsUnwritten: true } => DiscardVerdict.Covered,
+        Finding.OtherDatabase { IsAccidental: true } or Finding.OtherDatabase { HasNoDonor: true } =>
+            DiscardVerdict.Superseded,
+        Finding.MissedDeletions(var survivors) => Judge(survivors),
+        Finding.UncopiedTail(var survivors) => Judge(survivors),
+        Finding.Damage(var survivors, _) => Judge(survivors),
+        Finding.InterruptedLoad => DiscardVerdict.RolledBack,
         _ => DiscardVerdict.Keep,
     };
 
-    /// <summary>Whether every majority of the voters has one of this many witnesses.</summary>
-    public static bool AreEnough(int witnesses, int voters) =>
-        witnesses > 0 && new Voters(voters).MeetsEveryMajority(witnesses);
+    /// <summary>Whether the verdict is anything but to keep the data.</summary>
+    public static bool Allows(Finding finding) => Decide(finding) != DiscardVerdict.Keep;
+
+    /// <summary>The plan for any finding but damage, whose repair keeps the files and the identity.</summary>
+    internal static DiscardPlan Plan(Finding finding, Holdings own)
+    {
+        if (!Allows(finding))
+            return new DiscardPlan.Keep();
+        // The load of another database would destroy the last copy of this one.
+        if (finding is Finding.OtherDatabase && own.CanRollBack)
+            return new DiscardPlan.RollBack();
+        // With held writes, the voters have forgotten it, and forgetting it here too would give up its vote. And a
+        // reserved voter may have loaded from it and committed, which only a majority is sure to know.
+        var forgetsItself = own is { IsRegistered: true, HoldsWrites: false, HasReservedVotes: false };
+        return new DiscardPlan.Rebuild(CauseOf(finding), RemainderOf(finding, own), forgetsItself);
+    }
+
+    private static DiscardVerdict Judge(Survivors survivors) => survivors switch
+    {
+        { HaveAllWrites: true } => DiscardVerdict.Covered,
+        { AreEnough: true, HaveAllCommits: true } => DiscardVerdict.Outvoted,
+        _ => DiscardVerdict.Keep,
+    };
+
+    private static Remainder RemainderOf(Finding finding, Holdings own) => (finding, own) switch
+    {
+        (_, { Keyspace: KeyspaceState.Settled }) => Remainder.Nothing,
+        (Finding.UncopiedTail, _) or (_, { HoldsWrites: true }) => Remainder.HeldWrites,
+        // An incomplete keyspace has no writes of its own.
+        (_, { IsForgottenByVote: true, Keyspace: not KeyspaceState.Complete }) => Remainder.HeldWrites,
+        (_, { CanBackUp: true }) => Remainder.Backup,
+        _ => Remainder.Nothing,
+    };
+
+    private static DiscardCause CauseOf(Finding finding) => finding switch
+    {
+        Finding.ForgottenByVote or Finding.ForgottenByCommand or Finding.DroppedFromRegistry => DiscardCause.Forgotten,
+        Finding.Overruled { IsFork: true } => DiscardCause.Forked,
+        Finding.Overruled or Finding.MissedDeletions => DiscardCause.Outdated,
+        Finding.OtherDatabase => DiscardCause.OtherDatabase,
+        Finding.UncopiedTail => DiscardCause.Uncopied,
+        Finding.InterruptedLoad => DiscardCause.InterruptedLoad,
+        _ => throw new ArgumentException("A damaged folder is repaired, not rebuilt.", nameof(finding)),
+    };
 }

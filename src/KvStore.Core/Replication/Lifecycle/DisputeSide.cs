@@ -26,9 +26,11 @@ internal sealed class DisputeSide(IEnumerable<DisputeNode> nodes, long foundedMs
     private string Contents => string.Create(
         CultureInfo.InvariantCulture,
         $"{Label} with {_nodes.Max(static n => n.Entries)} entries at commit {_nodes.Max(static n => n.Commits)}")
-        + (foundedMs > 0 && foundedMs < DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
-            ? $" (founded {DateTimeOffset.FromUnixTimeMilliseconds(foundedMs):u})"
-            : "");
+        + Founded;
+
+    private string Founded => foundedMs > 0 && foundedMs < DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
+        ? $" (founded {DateTimeOffset.FromUnixTimeMilliseconds(foundedMs):u})"
+        : "";
 
     private string Choice => $"to keep the data of {Label}, run kv keep "
         + (Array.Find(_nodes, static n => n.Gateway.Length > 0) is { } node ? $"--at {node.Gateway}" : "there");

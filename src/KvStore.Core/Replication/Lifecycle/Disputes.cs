@@ -8,17 +8,12 @@ internal sealed class Disputes(
     Tail tail,
     Generations generations,
     Divergences divergences,
-    Registrar registrar)
+    RegistryChanges changes)
 {
     /// <inheritdoc cref="Administration.Rival"/>
     public RivalDatabase? Rival => OtherGeneration() ?? OtherHistory();
 
-    // An operator has decided against a peer that is forgotten without a vote, but across a fork that may be mutual.
-    private IEnumerable<Peer> Diverged => peers.All.Where(p => p.Divergence is { IsKept: false } divergence
-        && divergence.Own == context.Identity.ReplicaId
-        && p.IsReachable
-        && (peers.Registry.Find(p.ReplicaId) is not { Forgotten: true, IsForgottenByVote: false }
-            || CanDropRegistry(p)));
+    private IEnumerable<Peer> Diverged => peers.All.Where(static p => p.IsReachable).Where(IsUndecided);
 
     /// <summary>Holds this replica back while it is on the smaller side of diverged histories.</summary>
     public void Check() => context.Stage.IsDisputed = OtherHistory() is { IsPreferred: true };
@@ -26,9 +21,9 @@ internal sealed class Disputes(
     /// <inheritdoc cref="Administration.KeepGeneration"/>
     public string? Keep()
     {
-        if (context.Stage.PartConsent == Consent.Asked)
+        if (context.Founding.PartConsent == Consent.Asked)
         {
-            context.Stage.AcceptPart();
+            context.Founding.AcceptPart();
             return null;
         }
         var (rival, diverged) = (generations.FindRival(), Diverged.ToList());
@@ -37,9 +32,7 @@ internal sealed class Disputes(
         if (diverged.Find(p => !CanDropRegistry(p) && MayHaveForgottenSelf(p)) is { } unaware)
             return $"'{unaware.Name}' may have forgotten this node. If this error lasts, run kv keep there, "
                 + "and restore the file that this node then sets aside.";
-        // Only such a peer itself knows whether it has lost data, or just reports late.
-        var behind = peers.All.Where(p => p is { Complete: true, IsHeard: true } && !peers.HasDivergentHistory(p)
-            && !p.Vector.CoversCollected(context.Watermark.Collected)).ToList();
+        var behind = peers.All.Where(MayHaveMissedDeletions).ToList();
         var lost = peers.Registry.Current
             .Where(e => IsReplaced(e) || diverged.Exists(p => p.ReplicaId == e.ReplicaId)).ToList();
         if (rival is null && diverged.Count + behind.Count + lost.Count == 0)
@@ -48,37 +41,60 @@ internal sealed class Disputes(
             generations.Replace(theirs.Generation);
         foreach (var peer in diverged.Concat(behind))
             divergences.Overrule(peer);
-        registrar.Announce(registrar.Without(lost));
+        changes.Forget(lost);
         Check();
         return null;
+    }
+
+    private bool IsUndecided(Peer peer)
+    {
+        if (peer.Divergence is not { IsKept: false } divergence || divergence.Own != context.Identity.ReplicaId)
+            return false;
+        // An operator has decided against such a peer, but across a fork that may be mutual.
+        if (peers.Registry.Find(peer.ReplicaId) is { Forgotten: true, IsForgottenByVote: false })
+            return CanDropRegistry(peer);
+        return true;
+    }
+
+    // Only the peer itself knows whether it has lost data, or just reports late.
+    private bool MayHaveMissedDeletions(Peer peer)
+    {
+        if (peer is not { Complete: true, IsHeard: true } || peers.HasDivergentHistory(peer))
+            return false;
+        return !peer.Vector.CoversCollected(context.Watermark.Collected);
     }
 
     // Otherwise the registries merge in the end, and a forgetting is final.
     private static bool CanDropRegistry(Peer peer) =>
         peer is { Divergence.IsFork: true } && Capability.Disputes.IsIn(peer.Protocol.Newest);
 
-    // A peer withholds a registry that has forgotten this one.
-    private bool MayHaveForgottenSelf(Peer peer) =>
-        peer.Status?.Registry != peers.Registry.Hash
-        && (peer.Divergence!.Registry is { } theirs && theirs.Hash == peer.Status?.Registry
-            ? theirs.Find(context.Identity.ReplicaId) is { Forgotten: true }
-            : peer.Divergence.IsFork || !peers.IsForgotten(peer));
+    private bool MayHaveForgottenSelf(Peer peer)
+    {
+        var theirHash = peer.Status?.Registry;
+        if (theirHash == peers.Registry.Hash)
+            return false;
+        if (peer.Divergence!.Registry is { } theirs && theirs.Hash == theirHash)
+            return theirs.Find(context.Identity.ReplicaId) is { Forgotten: true };
+        // A peer withholds a registry that has forgotten this replica.
+        return peer.Divergence.IsFork || !peers.IsForgotten(peer);
+    }
 
-    // Its node runs on another data folder, and this replica is not it.
-    private bool IsReplaced(RegisteredReplica entry) =>
-        entry.ReplicaId != context.Identity.ReplicaId
-        && !peers.All.Any(p => p.ReplicaId == entry.ReplicaId && p.IsHeard)
-        && (entry.Name == context.Identity.Name
-            || peers.All.Any(p => p is { Complete: true, IsHeard: true } && p.Name == entry.Name));
+    // Whether the entry's node now runs on another data folder.
+    private bool IsReplaced(RegisteredReplica entry)
+    {
+        var heard = peers.All.Where(static p => p.IsHeard).ToList();
+        if (entry.ReplicaId == context.Identity.ReplicaId || heard.Exists(p => p.ReplicaId == entry.ReplicaId))
+            return false;
+        return entry.Name == context.Identity.Name || heard.Exists(p => p.Complete && p.Name == entry.Name);
+    }
 
     private RivalDatabase? OtherGeneration()
     {
         if (generations.FindRival() is not { } theirs)
             return null;
         var own = OwnSide(peers.Registry.FoundedMs);
-        var other = new DisputeSide(
-            peers.All.Where(p => p.Ready && p.Generation == theirs.Generation && p.IsReachable).Select(Describe),
-            theirs.FoundedMs);
+        var serving = peers.All.Where(p => p.IsReachable && p.Serves(theirs.Generation));
+        var other = new DisputeSide(serving.Select(Describe), theirs.FoundedMs);
         var lead = other.Names.Length - peers.Serving().Count() - (context.Stage.IsServing ? 1 : 0);
         return own.Against(
             other,
@@ -88,19 +104,23 @@ internal sealed class Disputes(
 
     private RivalDatabase? OtherHistory()
     {
-        if (!peers.All.Any(static p => p.Divergence is not null) || Diverged.ToList() is not [_, ..] diverged)
+        // This runs with every tick, and nearly always ends here.
+        if (peers.All.All(static p => p.Divergence is null))
+            return null;
+        if (Diverged.ToList() is not [_, ..] diverged)
             return null;
         var (own, other) = (OwnSide(foundedMs: 0), new DisputeSide(diverged.Select(Describe), foundedMs: 0));
         return own.Against(
             other,
             "the database has two histories, and each may have writes that the other lacks",
-            other.Voters == own.Voters
-                ? diverged.Exists(p => !p.Divergence!.IsLater && !peers.IsForgotten(p))
-                : other.Voters > own.Voters);
+            other.Voters == own.Voters ? diverged.Exists(WinsTie) : other.Voters > own.Voters);
     }
 
+    private bool WinsTie(Peer peer) => !peer.Divergence!.IsLater && !peers.IsForgotten(peer);
+
     private DisputeSide OwnSide(long foundedMs) => new(
-        peers.All.Where(p => p.Complete && p.IsReachable && !peers.HasDivergentHistory(p)).Select(Describe)
+        peers.All.Where(p => p is { Complete: true, IsReachable: true } && !peers.HasDivergentHistory(p))
+            .Select(Describe)
             .Append(new(
                 context.Identity.Name,
                 GatewayAddress.Of(board.Gateway, context.Identity.Member),

@@ -1,6 +1,6 @@
 namespace KvStore.Core.Replication.Lifecycle;
 
-// When two generations meet, they exchange the facts that become the evidence for DiscardRule:
+// When two generations meet, they exchange the facts for DiscardRule:
 //
 // * A generation that was never written has nothing to lose. This is how a new node that started alone joins a cluster.
 //   The users of the founder's ACL file do not count as a write: they are logged at clock 0, before the keyspace is
@@ -30,33 +30,43 @@ internal enum GenerationVerdict
 /// </summary>
 internal static class DivergentHistory
 {
-    public static GenerationVerdict Judge(GenerationStanding mine, GenerationStanding theirs) =>
-        DiscardRule.Decide(Against(mine, theirs)) != DiscardVerdict.Keep ? GenerationVerdict.Discarded
-        : DiscardRule.Decide(Against(theirs, mine)) != DiscardVerdict.Keep ? GenerationVerdict.Stays
-        : GenerationVerdict.Undecided;
+    public static GenerationVerdict Judge(GenerationStanding mine, GenerationStanding theirs)
+    {
+        if (DiscardRule.Allows(Against(mine, theirs)))
+            return GenerationVerdict.Discarded;
+        return DiscardRule.Allows(Against(theirs, mine)) ? GenerationVerdict.Stays : GenerationVerdict.Undecided;
+    }
 
     public static bool IsOlder(GenerationStanding one, GenerationStanding other) =>
         (one.FoundedMs, one.Generation).CompareTo((other.FoundedMs, other.Generation)) < 0;
 
-    /// <summary>The evidence for discarding one generation. It never suffices against both.</summary>
-    public static DiscardEvidence Against(GenerationStanding one, GenerationStanding other)
+    /// <summary>The facts that speak against one generation. They never suffice against both.</summary>
+    public static Finding.OtherDatabase Against(GenerationStanding one, GenerationStanding other)
     {
         var isOlder = IsOlder(one, other);
         var isChosen = other.Replaces == one.Generation;
+        // If an operator has chosen both, the older one stays.
         if (one.Replaces == other.Generation)
             return new() { IsChosen = isChosen && !isOlder };
         var (older, younger) = isOlder ? (one, other) : (other, one);
-        // With the default of one voter, a single node on a new disk would be established by itself.
-        // Commits must not rest on the clocks that say which is older, so those need an operator.
-        var isLoneNewcomer = younger is { Nodes: 1, HasCommits: false } && older.Nodes > 1;
-        var isAccident = !IsEstablished(younger) || isLoneNewcomer;
-        var losesIfBothEmpty = isOlder == (!isAccident && !IsEstablished(older));
+        var isAccident = IsAccident(younger, older);
+        var isYoungerPreferred = !isAccident && !IsEstablished(older);
+        var losesIfBothEmpty = isOlder == isYoungerPreferred;
+        var isYoungerAccident = !isOlder && isAccident;
         return new()
         {
             IsChosen = isChosen,
-            IsCovered = !one.IsWritten && (other.IsWritten || losesIfBothEmpty),
-            IsAccidental = !isOlder && isAccident && other.IsWritten,
+            IsUnwritten = !one.IsWritten && (other.IsWritten || losesIfBothEmpty),
+            IsAccidental = isYoungerAccident && other.IsWritten,
         };
+    }
+
+    private static bool IsAccident(GenerationStanding younger, GenerationStanding older)
+    {
+        // With the default of one voter, a single node on a new disk would be established by itself.
+        // Commits must not rest on the clocks that say which is older, so those need an operator.
+        var isLoneNewcomer = younger is { Nodes: 1, HasCommits: false } && older.Nodes > 1;
+        return !IsEstablished(younger) || isLoneNewcomer;
     }
 
     private static bool IsEstablished(GenerationStanding generation) =>

@@ -28,20 +28,21 @@ internal sealed class Generations(
             // By name: a node whose disk was replaced is registered twice until its old store is forgotten.
             var nodes = registry.Current.Where(static e => e.Complete)
                 .DistinctBy(static e => e.Name, StringComparer.Ordinal).Count();
-            var isWritten = rebuild.WasWritten
-                || origins.Pending.Last > 0
-                || definitions.Current.HasContents
-                || peers.Serving().Any(static p => p.Entries > 0);
-            return new GenerationStanding(
-                registry.Generation,
-                registry.FoundedMs,
-                nodes,
-                context.LeastVoters,
-                isWritten,
-                _choice.Kept == registry.Generation ? _choice.Replaced : 0)
+            var replaced = _choice.Kept == registry.Generation ? _choice.Replaced : 0;
+            return new(registry.Generation, registry.FoundedMs, nodes, context.LeastVoters, IsWritten, replaced)
             {
                 HasCommits = origins.AppliedOf(IncarnationId.OfCommits(registry.Generation)) > 0,
             };
+        }
+    }
+
+    private bool IsWritten
+    {
+        get
+        {
+            if (rebuild.WasWritten || origins.Pending.Last > 0)
+                return true;
+            return definitions.Current.HasContents || peers.Serving().Any(static p => p.Entries > 0);
         }
     }
 
@@ -55,10 +56,9 @@ internal sealed class Generations(
     /// <summary>Leaves this generation if it loses to the peer's.</summary>
     public void OnClaim(GenerationClaim claim)
     {
-        if (context.Stage.IsRecovering
-            || peers.Find(claim.Replica) is not { Ready: true } peer
-            || peer.Generation != claim.Standing.Generation
-            || !peers.Registry.DivergesFrom(peer.Generation))
+        if (context.Stage.IsRecovering)
+            return;
+        if (peers.Find(claim.Replica) is not { } peer || !ServesOther(peer, claim.Standing))
             return;
         var commits = peer.Status?.Applied[IncarnationId.OfCommits(peer.Generation)].Number;
         var theirs = claim.Standing with { HasCommits = commits > 0 };
@@ -66,20 +66,17 @@ internal sealed class Generations(
         // With accepted damage it looks empty until its intact records are merged, which needs no donor.
         if (context.Stage is { Salvage.Origins.Count: > 0, NeedsDonor: false })
             return;
-        // A replica that is still loading has no say: it follows its donors for as long as it has any.
-        var evidence = context.Stage.IsComplete
-            ? DivergentHistory.Against(Standing, theirs)
-            : new() { IsAccidental = !peers.Serving().Any() && !IsRepairing };
-        // Loading another database would destroy the last copy of this one, so that is restored and set aside first.
-        if (evidence.IsAccidental && context.Stage is { CanRollBack: true, Salvage: null })
-        {
+        var finding = Compare(theirs);
+        if (finding.IsChosen)
+            context.Founding.OnChosen(peer.Name);
+        var plan = registrar.PlanFor(finding);
+        if (plan is DiscardPlan.RollBack)
             rollback.Begin();
-            return;
+        if (plan is DiscardPlan.Rebuild)
+        {
+            registrar.LeaveGeneration(
+                finding, $"'{peer.Name}' serves a separately founded database that takes precedence");
         }
-        if (evidence.IsChosen)
-            context.Stage.ChosenCopy = peer.Name;
-        registrar.LeaveGeneration(
-            evidence, $"'{peer.Name}' serves a separately founded database that takes precedence");
     }
 
     /// <summary>Takes an operator's choice of this generation over another.</summary>
@@ -90,15 +87,25 @@ internal sealed class Generations(
     {
         if (!context.Stage.IsComplete)
             return null;
-        foreach (var peer in peers.All)
+        foreach (var peer in peers.All.Where(static p => p.IsReachable))
         {
-            if (peer is { Ready: true, Standing: { } theirs }
-                && theirs.Generation == peer.Generation
-                && peers.Registry.DivergesFrom(peer.Generation)
-                && peer.IsReachable
-                && DivergentHistory.Judge(Standing, theirs) == GenerationVerdict.Undecided)
+            if (peer.Standing is not { } theirs || !ServesOther(peer, theirs))
+                continue;
+            if (DivergentHistory.Judge(Standing, theirs) == GenerationVerdict.Undecided)
                 return theirs;
         }
         return null;
+    }
+
+    // Whether a peer still serves the generation of its claim, and that is not this replica's.
+    private bool ServesOther(Peer peer, GenerationStanding claimed) =>
+        peer.Serves(claimed.Generation) && peers.Registry.DivergesFrom(peer.Generation);
+
+    private Finding.OtherDatabase Compare(GenerationStanding theirs)
+    {
+        if (context.Stage.IsComplete)
+            return DivergentHistory.Against(Standing, theirs);
+        // A replica that is still loading has no say: it follows its donors for as long as it has any.
+        return new() { HasNoDonor = !peers.Serving().Any() && !IsRepairing };
     }
 }

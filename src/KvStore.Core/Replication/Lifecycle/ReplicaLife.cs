@@ -28,82 +28,107 @@ namespace KvStore.Core.Replication.Lifecycle;
 /// <item>It stops serving, and takes a new identity (<see cref="Registrar.TryRebuild"/>).</item>
 /// <item>Like any new replica, it registers and loads a donor's keyspace (<see cref="Bootstrap.Load"/>).</item>
 /// <item>It merges the held writes, and serves (<see cref="Bootstrap.BecomeReady"/>).</item>
-/// <item>It takes its vote back (<see cref="Registrar.TakeVote"/>).</item>
+/// <item>It takes its vote back (<see cref="RegistryChanges.TakeVote"/>).</item>
 /// </list>
 /// </summary>
 /// <remarks>
 /// Invariants: a replica is registered before it loads, and serves only a complete keyspace under a current slot map.
 /// </remarks>
-internal sealed class ReplicaLife(
-    ReplicaContext context,
-    Definitions definitions,
-    Peers peers,
-    MutationStream stream,
-    TombstoneCollector collector,
-    Repairs repairs,
-    Quorum quorum,
-    StatusBoard board,
-    Groups groups,
-    Returns returns,
-    ReplicaRecovery recovery)
+internal sealed class ReplicaLife
 {
-    public Registrar Registrar { get; } = new(context, peers, board, repairs.Receiver, returns, quorum.Roll);
+    private readonly ReplicaContext _context;
+    private readonly Definitions _definitions;
+    private readonly Peers _peers;
+    private readonly MutationStream _stream;
+    private readonly TombstoneCollector _collector;
+    private readonly Repairs _repairs;
+    private readonly Quorum _quorum;
+    private readonly StatusBoard _board;
+    private readonly Groups _groups;
+    private readonly Returns _returns;
+    private readonly VoterSetting _voterSetting;
 
-    public LoadRollback Rollback => field ??= new(context, returns, Registrar, recovery);
+    public ReplicaLife(
+        ReplicaContext context,
+        Definitions definitions,
+        Peers peers,
+        MutationStream stream,
+        TombstoneCollector collector,
+        Repairs repairs,
+        Quorum quorum,
+        StatusBoard board,
+        Groups groups,
+        Returns returns,
+        LogItemSink recovery)
+    {
+        (_context, _definitions, _peers, _stream, _collector) = (context, definitions, peers, stream, collector);
+        (_repairs, _quorum, _board, _groups, _returns) = (repairs, quorum, board, groups, returns);
+        Registrar = new(context, peers, board, repairs.Receiver, returns, quorum.Roll);
+        Changes = new(context, peers, quorum.Roll, Registrar);
+        Rollback = new(context, returns, Registrar, recovery);
+        Bootstrap = new(
+            context, definitions, peers, board, repairs.Receiver, Registrar, Rollback, returns, stream, groups);
+        Generations = new(context, definitions, peers, stream.Origins, returns.Rebuild, Registrar, Rollback);
+        Divergences = new(context, peers, stream.Origins, board, repairs.Receiver, Registrar);
+        Disputes = new(context, peers, board, quorum.Tail, Generations, Divergences, Changes);
+        _voterSetting = new(context, peers, quorum.Tail, returns.Rebuild, groups);
+    }
 
-    public Bootstrap Bootstrap => field ??= new(
-        context, definitions, peers, board, repairs.Receiver, Registrar, Rollback, returns, stream, groups);
+    public Registrar Registrar { get; }
 
-    public Generations Generations =>
-        field ??= new(context, definitions, peers, stream.Origins, returns.Rebuild, Registrar, Rollback);
+    public RegistryChanges Changes { get; }
 
-    public Divergences Divergences => field ??= new(context, peers, stream.Origins, board, repairs.Receiver, Registrar);
+    public LoadRollback Rollback { get; }
 
-    public Disputes Disputes => field ??= new(context, peers, board, quorum.Tail, Generations, Divergences, Registrar);
+    public Bootstrap Bootstrap { get; }
 
-    private VoterSetting VoterSetting => field ??= new(context, peers, quorum.Tail, returns.Rebuild, groups);
+    public Generations Generations { get; }
+
+    public Divergences Divergences { get; }
+
+    public Disputes Disputes { get; }
 
     public void Tick()
     {
         Divergences.Tick();
-        if (VoterSetting.Apply() is { } registry)
+        if (_voterSetting.Apply() is { } registry)
             Registrar.Announce(registry);
         Disputes.Check();
-        if (context.Stage.IsServing)
+        if (_context.Stage.IsServing)
             Registrar.EnsureRegistered();
         else
             Bootstrap.Load();
-        Registrar.ForgetPredecessors();
-        Registrar.TakeVote(quorum.Electorate, quorum.Reserved);
+        Changes.ForgetPredecessors();
+        Changes.TakeVote(_quorum.Electorate, _quorum.Reserved);
     }
 
     public void OnStatus(ReplicaStatus status)
     {
-        var wasHeard = peers.Find(status.Replica) is { IsHeard: true };
+        var wasHeard = _peers.Find(status.Replica) is { IsHeard: true };
         if (!TryNote(status))
             return;
         Load();
         // The peer has dropped any status that came before it saw this member, or that called it unheard.
         if (!wasHeard)
-            board.Send();
-        stream.Backfills.RequestAll();
+            _board.Send();
+        _stream.Backfills.RequestAll();
     }
 
     public void OnRegistry(RegistryUpdate update, Upgrades upgrades)
     {
         // Logged before the registry, after which a restart could not tell any more.
-        if (quorum.Electorate.IsLossShownBy(update.Registry))
+        if (_quorum.Electorate.IsLossShownBy(update.Registry))
         {
-            quorum.Electorate.Forget();
-            groups.LoseVotes();
+            _quorum.Electorate.Forget();
+            _groups.LoseVotes();
         }
-        quorum.Reserved.OnRegistry(update.Registry);
+        _quorum.Reserved.OnRegistry(update.Registry);
         if (!Registrar.OnUpdate(update))
             return;
         upgrades.FollowPeers();
         Load();
-        // Little goes on between replicas until each has said that it knows the same registry.
-        board.Send();
+        // Replicas exchange little until each has reported the same registry.
+        _board.Send();
     }
 
     public void CompareHistories(PeerMessage message)
@@ -120,16 +145,16 @@ internal sealed class ReplicaLife(
     public void OnCompleted(SyncSession session)
     {
         Divergences.Terms.OnCompleted(session);
-        quorum.Electorate.OnCompleted(session);
+        _quorum.Electorate.OnCompleted(session);
         Bootstrap.BecomeReady();
-        repairs.Receiver.InviteIfMore(session);
-        stream.Backfills.RequestAll();
-        repairs.Scheduler.StartDue();
+        _repairs.Receiver.InviteIfMore(session);
+        _stream.Backfills.RequestAll();
+        _repairs.Scheduler.StartDue();
     }
 
     private void Load()
     {
-        if (context.Stage.IsServing)
+        if (_context.Stage.IsServing)
             return;
         Disputes.Check();
         Bootstrap.Load();
@@ -138,43 +163,44 @@ internal sealed class ReplicaLife(
     // False if the status is outdated, of no peer, or of one with another history.
     private bool TryNote(ReplicaStatus status)
     {
-        if (peers.Learn(status, out var replaced) is not { } peer)
+        if (_peers.Learn(status, out var replaced) is not { } peer)
             return false;
         foreach (var replica in replaced)
-            stream.Origins.RemoveUnwritten(replica);
+            _stream.Origins.RemoveUnwritten(replica);
         // A late status from when the peer was loading would depose it as leader.
-        if (peer.Ready && !status.Ready && status.Leader.Sequence < peer.Leader.Sequence)
+        var isOlder = status.Leader.Sequence < peer.Leader.Sequence;
+        var hasStopped = peer.Ready && !status.Ready;
+        if (hasStopped && isOlder)
             return false;
         var before = peer.Vector;
-        var isNews = peer.Health.StatusAgeMs >= context.Settings.StatusIntervalMs / 2;
+        var isNews = peer.Health.StatusAgeMs >= _context.Settings.StatusIntervalMs / 2;
         var hasBegun = status.Ready && !peer.Ready;
-        peer.Note(status, context.Time.WallMs);
-        peer.Identity.OnStatus(status, context);
+        peer.Note(status, _context.Time.WallMs);
+        peer.Identity.OnStatus(status, _context);
         var isRejected = Divergences.Rejects(peer, status);
-        peers.Health.OnStatus(status, isOfThisDatabase: !peers.HasDivergentHistory(peer));
+        _peers.Health.OnStatus(status, isOfThisDatabase: !_peers.HasDivergentHistory(peer));
         if (isRejected)
             return false;
-        if (peers.HasDivergentHistory(peer))
+        if (_peers.HasDivergentHistory(peer))
         {
             Generations.OnStatus(peer);
             return false;
         }
-        // A status comes twice a second, and a published copy may come right behind it: that one says nothing about
-        // what is late.
+        // A second status right after the first does not show that any mutation is late.
         if (isNews)
-            stream.NoteMissed(before, status.Applied);
-        if (context.Stage.IsServing && hasBegun)
+            _stream.NoteMissed(before, status.Applied);
+        if (_context.Stage.IsServing && hasBegun)
             peer.Sync.Schedule(SyncSessionReason.Returned);
-        stream.Origins.Observe(status);
-        stream.NoteAcknowledged(peer, status.Applied[context.Identity.Incarnation].Number);
+        _stream.Origins.Observe(status);
+        _stream.NoteAcknowledged(peer, status.Applied[_context.Identity.Incarnation].Number);
         Register(peer, status);
         // A repair has kept its files. Under a new identity it could not merge them.
-        if (context.Stage.Salvage is not null && !collector.TryAdopt(status))
+        if (_context.Stage.Salvage is not null && !_collector.TryAdopt(status))
         {
-            repairs.Receiver.Abandon();
-            returns.Rebuild.ClearContents();
+            _repairs.Receiver.Abandon();
+            _returns.Rebuild.ClearContents();
         }
-        if (!collector.TryAdopt(status))
+        if (!_collector.TryAdopt(status))
             Divergences.OnMissedDeletions(peer);
         return true;
     }
@@ -182,16 +208,17 @@ internal sealed class ReplicaLife(
     private void Register(Peer peer, ReplicaStatus status)
     {
         Registrar.Answer(status);
-        definitions.Answer(status);
-        if (peers.Registrations.Note(status, out var before))
+        _definitions.Answer(status);
+        if (_peers.Registrations.Note(status, out var before))
         {
-            collector.Closer.ScheduleSyncBeyondGaps(peer, status, before?.Status);
-            // One that loads may hold what it took before it was registered here, and gives that up.
-            if (status.Registry == peers.Registry.Hash && status.Complete)
-                stream.NoteClosed(status.Applied);
+            _collector.Closer.ScheduleSyncBeyondGaps(peer, status, before?.Status);
+            // A loading peer may have mutations from before it was registered here, which it will give up.
+            if (status.Registry == _peers.Registry.Hash && status.Complete)
+                _stream.NoteClosed(status.Applied);
         }
-        peer.UnregisteredSinceMs = peer.Ready && !peers.Registry.IsCurrent(peer.Replica)
-            ? peer.UnregisteredSinceMs ?? context.ElapsedMs
-            : null;
+        if (peer.Ready && !_peers.Registry.IsCurrent(peer.Replica))
+            peer.UnregisteredSinceMs ??= _context.ElapsedMs;
+        else
+            peer.UnregisteredSinceMs = null;
     }
 }

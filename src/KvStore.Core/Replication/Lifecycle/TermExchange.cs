@@ -9,18 +9,24 @@ internal sealed class TermExchange(ReplicaContext context, Peers peers, Origins 
     private IncarnationId CommitOrigin => peers.Registrations.CommitOrigin;
 
     // Null while this replica has nothing to compare.
-    private OriginProgress? Commits =>
-        context.Stage is { IsComplete: true, IsRecovering: false } && context.Has(Capability.TermHistories)
-        && origins.Find(CommitOrigin) is { Applied: > 0 } commits
-            ? commits
-            : null;
+    private OriginProgress? Commits
+    {
+        get
+        {
+            if (!context.Stage.HasHistory || !context.Has(Capability.TermHistories))
+                return null;
+            return origins.Find(CommitOrigin) is { Applied: > 0 } commits ? commits : null;
+        }
+    }
 
     /// <summary>Call it before the status counts as a sign of life.</summary>
     public void OnStatus(Peer peer, ReplicaStatus status)
     {
         if (WasApart(peer))
             peer.Terms.OnSilence();
-        if (!peer.IsHeard && Commits is not null)
+        if (Commits is null)
+            return;
+        if (!peer.IsHeard)
             board.SendTo(peer.Replica);
         if (!peer.IsHeard || status.Registry != peers.Registry.Hash)
             Send(peer);
@@ -28,8 +34,9 @@ internal sealed class TermExchange(ReplicaContext context, Peers peers, Origins 
 
     public void OnSessionRequest(IncarnationId receiver)
     {
-        if (peers.Find(receiver) is { } peer
-            && Commits?.Terms.All.LastOrDefault().Number > peer.Vector[CommitOrigin].Number)
+        if (peers.Find(receiver) is not { } peer)
+            return;
+        if (Commits?.Terms.All.LastOrDefault().Number > peer.Vector[CommitOrigin].Number)
             Send(peer);
     }
 
@@ -44,8 +51,10 @@ internal sealed class TermExchange(ReplicaContext context, Peers peers, Origins 
             commits.Terms.Add(number, clock);
             context.Outbox.Persist(new BeyondItem(CommitOrigin, number, number, clock));
         }
+        if (context.Stage.IsComplete)
+            return;
         // Peers that already have its registry believe its first complete status.
-        if (!context.Stage.IsComplete && last > 0 && context.Has(Capability.TermHistories))
+        if (last > 0 && context.Has(Capability.TermHistories))
             context.Outbox.BroadcastAtOnce(new TermHistory(context.Identity.Incarnation, [.. commits.Terms.All]));
     }
 
@@ -59,10 +68,13 @@ internal sealed class TermExchange(ReplicaContext context, Peers peers, Origins 
             return false;
         if (peer?.Status is not { } status || WasApart(peer))
             return true;
-        return !peer.Terms.AreCurrent
-            && status.Complete && Capability.TermHistories.IsIn(status.Protocol.Active)
-            && status.Applied[CommitOrigin] is { Number: > 0 } last
-            && last != own;
+        if (peer.Terms.AreCurrent)
+            return false;
+        // Neither a loading peer nor an old one sends its terms.
+        if (!status.Complete || !Capability.TermHistories.IsIn(status.Protocol.Active))
+            return false;
+        // A history that ends with the same commit is the same.
+        return status.Applied[CommitOrigin] is { Number: > 0 } last && last != own;
     }
 
     public void Send(Peer peer)

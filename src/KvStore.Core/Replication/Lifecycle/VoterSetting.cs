@@ -10,9 +10,21 @@ internal sealed class VoterSetting(ReplicaContext context, Peers peers, Tail tai
     private bool HasForeignSeeds => context.Settings is { SeededVoters: > 1, Group.ReplicationFactor: 0 }
         && groups.Directory.HasOtherGroups;
 
-    private bool IsNewDatabase => new IncarnationId(peers.Registry.Generation) is var founder
-        && (founder == context.Identity.Incarnation
-            || (tail.Committed == 0 && (!rebuild.WasWritten || peers.Find(founder) is not null)));
+    private bool IsNewDatabase
+    {
+        get
+        {
+            var founder = new IncarnationId(peers.Registry.Generation);
+            if (founder == context.Identity.Incarnation)
+                return true;
+            if (tail.Committed != 0)
+                return false;
+            return !rebuild.WasWritten || peers.Find(founder) is not null;
+        }
+    }
+
+    private bool ServesAsVoter =>
+        context.Stage.IsServing && peers.Registry.FindCurrent(context.Identity.Incarnation) is { Votes: true };
 
     /// <summary>Returns a registry with another floor; null if it stays.</summary>
     public ReplicaRegistry? Apply()
@@ -21,14 +33,12 @@ internal sealed class VoterSetting(ReplicaContext context, Peers peers, Tail tai
         var (floor, version) = registry.Floor;
         if (floor == 0)
             context.IgnoresSeeds = HasForeignSeeds || !IsNewDatabase;
-        if (!context.Stage.IsServing
-            || !context.Has(Capability.VoterFloor)
-            || registry.FindCurrent(context.Identity.Incarnation) is not { Votes: true })
+        if (!ServesAsVoter || !context.Has(Capability.VoterFloor))
             return null;
         if (floor == 0)
             return registry.WithFloor(new VoterFloor(context.LeastVoters, Version: 1));
         var isAuto = settings is { LeastVoters: 1, SeededVoters: not null };
-        if (floor == settings.LeastVoters || (isAuto && !HasForeignSeeds))
+        if (isAuto && !HasForeignSeeds)
             return null;
         var voters = registry.VotingNodes;
         var next = Math.Clamp(settings.LeastVoters, Math.Min(floor, voters), Math.Max(floor, voters));

@@ -99,8 +99,10 @@ internal sealed class Peer(IncarnationId replica, string member, Peers peers)
     /// <summary>Its last claim for another generation. Written by <see cref="Generations"/>.</summary>
     public GenerationStanding? Standing { get; set; }
 
-    /// <summary>Set while the two histories cannot be merged. Written by <see cref="Divergences"/>.</summary>
+    /// <summary>Set while the two histories cannot be merged. Written by <see cref="ForkFinder"/>.</summary>
     public Divergence? Divergence { get; set; }
+
+    public bool Serves(ulong generation) => Ready && Generation == generation;
 
     /// <summary>Drops its claims to mutations, so that nothing is fetched from it or waited for.</summary>
     public void ForgetProgress()

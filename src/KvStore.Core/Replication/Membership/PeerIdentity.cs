@@ -9,7 +9,7 @@ internal sealed class PeerIdentity
     private long? _firstClashMs;
     private long _lastClockMs;
 
-    /// <summary>True if it has, and takes precedence: it serves and this replica does not, or it started first.</summary>
+    /// <summary>True if it has, and takes precedence: only it serves, or it started first.</summary>
     public bool IsDuplicate { get; private set; }
 
     public void OnStatus(ReplicaStatus status, ReplicaContext context)

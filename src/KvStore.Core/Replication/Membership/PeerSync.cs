@@ -1,6 +1,6 @@
 namespace KvStore.Core.Replication.Membership;
 
-/// <summary>The sync sessions in which a peer is the donor: which one is due, and what the last ones achieved.</summary>
+/// <summary>The sync sessions with a peer as the donor: the one that is due, and the results of the last.</summary>
 internal sealed class PeerSync
 {
     /// <summary>The most urgent reason for the next session; none if no session is due.</summary>

@@ -45,13 +45,13 @@ public sealed class Administration
     public bool AwaitsCompleteCopy => AwaitedMajority is StartQuorum.NoCompleteCopy;
 
     /// <summary>Whether the reason is <see cref="ReplicaSettings.WaitsForSeeds"/>.</summary>
-    public bool AwaitsSeeds => AwaitedMajority is { } reason && reason == _context.Stage.SeedObstacle;
+    public bool AwaitsSeeds => AwaitedMajority is { } reason && reason == _context.Founding.SeedObstacle;
 
     /// <summary>Whether it waits for the voters that have forgotten it.</summary>
     public bool AwaitsReturn => AwaitedMajority is Bootstrap.MajorityOutOfReach;
 
     /// <summary>Whether it has only a part of a load, which it serves after <see cref="KeepGeneration"/>.</summary>
-    public bool AwaitsConsent => _context.Stage.PartConsent == Consent.Asked;
+    public bool AwaitsConsent => _context.Founding.PartConsent == Consent.Asked;
 
     /// <summary>Why this replica last discarded its data; null if it never has.</summary>
     public string? RebuildReason => _life.Registrar.RebuildReason;
@@ -84,7 +84,7 @@ public sealed class Administration
     /// unreplicated writes included, and joins again.
     /// </summary>
     /// <returns>Null on success, otherwise the reason.</returns>
-    public string? Forget(string name) => _life.Registrar.Forget(name);
+    public string? Forget(string name) => _life.Changes.Forget(name);
 
     /// <summary>Keeps this replica's database, and makes the nodes of the <see cref="Rival"/> discard theirs.</summary>
     /// <returns>Null on success, otherwise the reason.</returns>

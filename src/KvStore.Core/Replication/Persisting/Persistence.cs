@@ -123,7 +123,7 @@ public sealed class Persistence
         _groups.LoseVotes();
         _quorum.Electorate.IsLossAccepted = !NeedsDonor;
         if (!NeedsDonor)
-            _context.Stage.AcceptPart();
+            _context.Founding.AcceptPart();
     }
 
     /// <summary>Reports that recovery has stopped at damage. This logs nothing, since it may yet be undone.</summary>
@@ -156,13 +156,13 @@ public sealed class Persistence
 
     /// <summary>Reports a complete copy outside the cluster, beside which this replica founds no database.</summary>
     /// <param name="address">Its node; null if none is known.</param>
-    public void ReportOutsideCopy(string? address) => _context.Stage.OutsideCopy = address;
+    public void ReportOutsideCopy(string? address) => _context.Founding.OutsideCopy = address;
 
     /// <summary>Why the seeds keep this replica from founding a database; null if they do not.</summary>
     public string? SeedObstacle
     {
-        get => _context.Stage.SeedObstacle;
-        set => _context.Stage.SeedObstacle = value;
+        get => _context.Founding.SeedObstacle;
+        set => _context.Founding.SeedObstacle = value;
     }
 
     /// <summary>Logs a new clock reservation with the next flush, unless a sufficient one is in flight.</summary>

@@ -1,19 +1,14 @@
 namespace KvStore.Core.Replication.Returning;
 
 /// <summary>
-/// A replica that was forgotten, has lost what it had synced, or is of a generation that gives way, cannot tell in its
-/// contents what was deleted meanwhile from what is new. It gives up all of them, and joins as one that comes for the
-/// first time.
-/// <para>
-/// In two steps, since there may be no replica to join: first it stops serving, as another store and another origin
-/// (what was given up stays forgotten), and keeps its keyspace; the keyspace goes when the first chunk of another
-/// replica's has come. Where all have stopped serving, the one with most begins again, with a generation of its own.
-/// </para>
-/// <para>
-/// Between the two steps a durable replica's owner sets the contents aside in a backup, since they may include
-/// writes that no other replica has.
-/// </para>
+/// Gives up a replica's contents, so that it can join like a new one. A replica that was forgotten or has lost data
+/// needs that, because it cannot tell which of its keys were deleted meanwhile.
 /// </summary>
+/// <remarks>
+/// It takes two steps, since there may be no donor. First the replica stops serving and takes a new identity, but keeps
+/// its keyspace. The owner may now set that aside in a backup. The keyspace is emptied only when a donor's first chunk
+/// arrives. If all replicas have stopped serving, the one with most entries founds a new generation.
+/// </remarks>
 internal sealed class Rebuild(
     ReplicaContext context,
     Peers peers,
@@ -30,36 +25,39 @@ internal sealed class Rebuild(
         private set => context.Stage.IsRestOnPeers = value;
     }
 
-    /// <summary>A keyspace may be empty because all was deleted: then there are claims.</summary>
-    public bool HasContents =>
-        contents.Keyspace.Count > 0
-            || contents.Keyspace.FlushVersion != default
-            || stream.Origins.Others.Values.Any(static p => p.Mark.Number > 0);
+    /// <summary>Whether it has entries or claims. A keyspace in which all was deleted has only claims.</summary>
+    public bool HasContents => HasEntries || stream.Origins.Others.Values.Any(static p => p.Mark.Number > 0);
 
-    /// <summary>
-    /// As <see cref="HasContents"/>, without the entries of consensus that write nothing. A committed write leaves an
-    /// entry, or a watermark once that is collected.
-    /// </summary>
-    public bool WasWritten =>
-        contents.Keyspace.Count > 0
-            || contents.Keyspace.FlushVersion != default
-            || context.Watermark.Clock > 0
-            || stream.Origins.Others.Any(o => o.Key != peers.Registrations.CommitOrigin && o.Value.Mark.Number > 0);
+    /// <summary>As <see cref="HasContents"/>, without the entries of consensus that write nothing.</summary>
+    public bool WasWritten
+    {
+        get
+        {
+            // A committed write leaves an entry, or a watermark once that is collected.
+            if (HasEntries || context.Watermark.Clock > 0)
+                return true;
+            return stream.Origins.Others.Any(o => o.Key != peers.Registrations.CommitOrigin && o.Value.Mark.Number > 0);
+        }
+    }
 
-    /// <summary>The first step: it no longer serves, and is another store and another origin from now on.</summary>
+    /// <summary>Whether it has a data folder, and something to write into a set-aside backup.</summary>
+    public bool CanBackUp =>
+        context.Settings.Durable && (contents.Keyspace.Live > 0 || definitions.Current.HasBackupContents);
+
+    private bool HasEntries => contents.Keyspace.Count > 0 || contents.Keyspace.FlushVersion != default;
+
+    /// <summary>The first step: it stops serving, and takes a new replica id and incarnation.</summary>
     /// <param name="isRestOnPeers">True if the majority has all but the writes that this replica holds.</param>
-    public void Begin(bool isRestOnPeers)
+    /// <param name="setsAside">True if the owner must write a backup before the second step.</param>
+    public void Begin(bool isRestOnPeers, bool setsAside)
     {
         context.Counters.Rebuilds++;
         var replicated = peers.All.Select(static p => p.Progress.Acknowledged).DefaultIfEmpty().Max();
         context.Counters.Lost += Math.Max(0, stream.Origins.Pending.Last - replicated);
-        // Half a transfer counts too, since its donor may be gone. Any other contents were dealt with before.
-        var isRestored = context.Stage.LastCopy == LastCopy.Restored;
-        var hasContents = context.Stage.IsComplete || context.Stage.Source is not null || isRestored || IsOnPeers;
-        IsOnPeers = hasContents && isRestOnPeers;
+        IsOnPeers = isRestOnPeers;
         context.Stage.Rebuild();
-        if (hasContents && !isRestOnPeers)
-            RequireSetAside();
+        if (setsAside)
+            context.Stage.BeginSetAside();
         BecomeAnother();
     }
 
@@ -72,8 +70,8 @@ internal sealed class Rebuild(
         context.Stage.EndRecovery();
         tail.NoteAcknowledged(stream.Origins.Vector(), tail.Undecided.Number);
         IsOnPeers = context.Stage.HasUnmergedWrites;
-        if (context.Stage.State is LifecycleState.Joining && !IsOnPeers)
-            RequireSetAside();
+        if (context.Stage is { State: LifecycleState.Joining, IsRestOnPeers: false } && CanBackUp)
+            context.Stage.BeginSetAside();
     }
 
     /// <summary>Ends a rebuild or a start: the replica serves its contents.</summary>
@@ -84,21 +82,18 @@ internal sealed class Rebuild(
         stream.CopyWait.Update();
     }
 
-    /// <summary>It is another store and another origin, and claims nothing.</summary>
+    /// <summary>Takes a new replica id and incarnation, and gives up all claims.</summary>
     public void BecomeAnother()
     {
         BeginIncarnation();
         ForgetClaims();
         context.Identity.ReplicaId = ReplicaId.Of(context.Identity.Incarnation);
         peers.Registrations.Donor = ReplicaId.None;
-        // Before anything that only the new store may promise: a start that found these contents complete would serve
-        // them.
+        // This is logged before any promise of the new identity, or a restart would serve the old contents under it.
         context.Outbox.Persist(new IdentityItem(context.Identity.ReplicaId, BeginsRebuild: true));
     }
 
-    /// <summary>
-    /// The mutations of the old incarnation stay what they are; what is accepted from now on is another origin's.
-    /// </summary>
+    /// <summary>Becomes a new origin for further writes. The earlier mutations keep their origin.</summary>
     public void BeginIncarnation()
     {
         stream.PublishPending();
@@ -109,7 +104,7 @@ internal sealed class Rebuild(
             peer.Progress.OnNewIncarnation();
     }
 
-    /// <summary>The second step: a keyspace begins to come, and what is here goes.</summary>
+    /// <summary>The second step: empties the keyspace, because a donor's first chunk has arrived.</summary>
     public void BeginLoading(LoadSource source)
     {
         ClearContents();
@@ -120,7 +115,8 @@ internal sealed class Rebuild(
     /// <summary>Empties the keyspace, and logs that. The identity stays.</summary>
     public void ClearContents()
     {
-        if (HasContents || context.Watermark.Clock > 0 || context.Stage.IsComplete)
+        var isInLog = HasContents || context.Watermark.Clock > 0;
+        if (isInLog || context.Stage.IsComplete)
         {
             context.Outbox.Persist(new RebuildItem());
             context.Outbox.Persist(new RegistryItem(peers.Registry.Bytes));
@@ -128,7 +124,7 @@ internal sealed class Rebuild(
         Clear();
     }
 
-    /// <summary>What is held no longer counts, so that no peer may take it for held by a registered replica.</summary>
+    /// <summary>Stops claiming any mutation, so that no peer relies on this replica for it.</summary>
     public void ForgetClaims()
     {
         stream.Origins.Clear();
@@ -152,11 +148,5 @@ internal sealed class Rebuild(
         contents.Clear();
         collector.Clear();
         context.Watermark.Clear();
-    }
-
-    private void RequireSetAside()
-    {
-        if (context.Settings.Durable && (contents.Keyspace.Live > 0 || definitions.Current.HasBackupContents))
-            context.Stage.BeginSetAside();
     }
 }

@@ -33,13 +33,16 @@ internal sealed class UncopiedWrites(ReplicaContext context, Peers peers, Mutati
     /// <summary>How many of them the last verdict has discarded.</summary>
     public long Discarded { get; private set; }
 
+    /// <summary>The witnesses of the last verdict on a rebuild.</summary>
+    public Survivors Survivors { get; private set; }
+
     /// <summary>Judges only those writes.</summary>
     public UncopiedVerdict Judge() => Judge(static _ => true);
 
     /// <summary>The same for a replica that can drop them only by loading a peer's keyspace.</summary>
-    /// <param name="areEnough">Whether so many witnesses, of so many voters, allow a rebuild.</param>
-    public UncopiedVerdict JudgeRebuild(Func<int, int, bool> areEnough) =>
-        Judge(witnesses => HaveAllElse(witnesses, areEnough));
+    /// <param name="allowsRebuild">Whether these peers suffice for that.</param>
+    public UncopiedVerdict JudgeRebuild(Func<Survivors, bool> allowsRebuild) =>
+        Judge(witnesses => allowsRebuild(Survivors = Compare(witnesses)));
 
     private static long NumberAt(List<Peer> holders, IncarnationId origin) =>
         holders.Max(peer => Math.Max(peer.Vector[origin].Number, peer.Status!.Collected[origin].Number));
@@ -75,13 +78,15 @@ internal sealed class UncopiedWrites(ReplicaContext context, Peers peers, Mutati
         return isOverdue ? UncopiedVerdict.Keep : UncopiedVerdict.Wait;
     }
 
-    private bool HaveAllElse(List<Peer> witnesses, Func<int, int, bool> areEnough)
+    // Nothing is set aside, so the witnesses need every write besides these, and not only the commits.
+    private Survivors Compare(List<Peer> witnesses)
     {
         var voters = peers.Registry.Current.Where(static entry => entry.Votes).ToList();
         var voting = witnesses.Count(peer => voters.Exists(voter => voter.Incarnation == peer.Replica));
-        if (!areEnough(voting, voters.Count))
-            return false;
-        return stream.Origins.Others.All(other => Have(witnesses, other.Key, other.Value));
+        return new(voting, new Voters(voters.Count))
+        {
+            HaveAllCommits = stream.Origins.Others.All(other => Have(witnesses, other.Key, other.Value)),
+        };
     }
 
     private bool Have(List<Peer> witnesses, IncarnationId origin, OriginProgress progress)
@@ -90,6 +95,7 @@ internal sealed class UncopiedWrites(ReplicaContext context, Peers peers, Mutati
             return true;
         if (origin == peers.Registrations.CommitOrigin)
             return NumberAt(witnesses, origin) >= _first!.Value.Committed;
-        return NumberAt(witnesses, origin) >= progress.Applied && (progress.IsClosed || !progress.HoldsBeyond);
+        var hasUncomparedWrites = progress is { IsClosed: false, HoldsBeyond: true };
+        return !hasUncomparedWrites && NumberAt(witnesses, origin) >= progress.Applied;
     }
 }

@@ -32,7 +32,7 @@ internal sealed class StatusBoard(
         { NeedsDonor: true } or { IsComplete: false, Salvage.Origins.Count: > 0 } or { CanRollBack: true } =>
             Math.Max(1, contents.Keyspace.Count),
         // A peer with a smaller but whole keyspace needs no operator.
-        { PartConsent: Consent.Asked } => 1,
+        _ when context.Founding.PartConsent == Consent.Asked => 1,
         _ => contents.Keyspace.Count,
     };
 

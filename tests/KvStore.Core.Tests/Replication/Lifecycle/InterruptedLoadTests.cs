@@ -137,6 +137,48 @@ public sealed class InterruptedLoadTests
     }
 
     [Fact]
+    public void Only_the_last_complete_keyspace_is_restored()
+    {
+        using var cluster = Filled(replicas: 2);
+        var (donor, first) = (cluster.Replicas[0], cluster.Replicas[1]);
+        cluster.Write(donor, "deleted", keys: 1);
+        cluster.Kill(first);
+        cluster.Turn(donor, static r => r.Writes.Delete("deleted:0"u8));
+        cluster.Turn(donor, r => r.Administration.Forget(first.Administration.Settings.Name).ShouldBeNull());
+        cluster.Run(60_000);
+        cluster.Restart(first.Incarnation);
+        cluster.Run(10_000);
+        cluster.ShouldAllServe("old", Keys);
+        var (_, returning) = Reload(cluster);
+
+        cluster.Kill(donor);
+        cluster.Run(30_000);
+
+        ShouldHaveOldKeys(returning);
+    }
+
+    [Fact]
+    public void The_old_keyspace_is_set_aside_before_another_database_is_loaded()
+    {
+        using var cluster = Filled(replicas: 2);
+        var (donor, returning) = Reload(cluster);
+        var backups = cluster.SetAside(returning).Count;
+        cluster.Kill(donor);
+        // It would otherwise found a database itself.
+        cluster.Turn(returning, static r => r.Persistence.ReportOutsideCopy("donor:1"));
+        var stranger = cluster.StartUnseen();
+        cluster.Turn(stranger, static r => r.MemberUp(r.Member));
+        cluster.Run(2_000);
+        cluster.Write(stranger, "other", keys: 1);
+
+        cluster.Introduce(stranger, returning);
+        cluster.Run(30_000);
+
+        cluster.ShouldAllServe("other", keys: 1);
+        cluster.SetAside(returning).Skip(backups).Select(static backup => backup.Count).ShouldContain(Keys);
+    }
+
+    [Fact]
     public void Without_its_old_files_a_replica_asks_an_operator()
     {
         using var cluster = Filled(replicas: 2);

@@ -60,16 +60,16 @@ public sealed class PeersTests
     public void One_that_comes_back_into_reach_is_compared_with()
     {
         var peer = _bench.Hear(PartBench.StatusOf(2));
-        Peers.IsReachable(peer).ShouldBeTrue();
+        peer.IsReachable.ShouldBeTrue();
         Peers.MemberUp("n2#2");
-        peer.DueSync.ShouldBe(SyncSessionReason.None, "it was never out of reach");
+        peer.Sync.Due.ShouldBe(SyncSessionReason.None, "it was never out of reach");
 
         Peers.MemberUnreachable("n2#2");
-        Peers.IsReachable(peer).ShouldBeFalse();
+        peer.IsReachable.ShouldBeFalse();
         Peers.Serving().ShouldBeEmpty();
         Peers.MemberUp("n2#2");
-        Peers.IsReachable(peer).ShouldBeTrue();
-        peer.DueSync.ShouldBe(SyncSessionReason.Returned);
+        peer.IsReachable.ShouldBeTrue();
+        peer.Sync.Due.ShouldBe(SyncSessionReason.Returned);
     }
 
     [Fact]
@@ -85,7 +85,11 @@ public sealed class PeersTests
         _bench.Hear(PartBench.StatusOf(2));
         Peers.Duplicate.ShouldBeNull();
         var duplicate = _bench.Hear(PartBench.StatusOf(3));
-        duplicate.IsDuplicateIdentity = true;
+        var own = _bench.Context.Identity;
+        var clash = PartBench.StatusOf(3) with { Name = own.Name, Ready = true, StartedMs = long.MinValue };
+        duplicate.Identity.OnStatus(clash with { NowMs = 1 }, _bench.Context);
+        _bench.Pass(500);
+        duplicate.Identity.OnStatus(clash with { NowMs = 2 }, _bench.Context);
         Peers.Duplicate.ShouldBeSameAs(duplicate);
         _bench.Pass(2_000);
         Peers.Duplicate.ShouldBeNull("it is silent, and may be gone");

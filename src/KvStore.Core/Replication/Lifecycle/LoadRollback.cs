@@ -1,6 +1,6 @@
 using KvStore.Core.Log.Reading;
 
-namespace KvStore.Core.Replication.Persisting;
+namespace KvStore.Core.Replication.Lifecycle;
 
 // A load is a transaction. It empties the keyspace, but only appends to the data folder: a RebuildItem, the donor's
 // entries, and a ReadyItem as its commit. No snapshot is taken before that, so the folder still has the old keyspace.
@@ -22,13 +22,13 @@ public sealed class LoadRollback
     private readonly ReplicaContext _context;
     private readonly Returns _returns;
     private readonly Registrar _registrar;
-    private readonly ReplicaRecovery _recovery;
+    private readonly LogItemSink _recovery;
     private Phase _phase;
     private IFolderReader? _reader;
     private CopyFinder? _finder;
     private Restorer? _restorer;
 
-    internal LoadRollback(ReplicaContext context, Returns returns, Registrar registrar, ReplicaRecovery recovery)
+    internal LoadRollback(ReplicaContext context, Returns returns, Registrar registrar, LogItemSink recovery)
     {
         (_context, _returns, _registrar, _recovery) = (context, returns, registrar, recovery);
     }
@@ -48,7 +48,8 @@ public sealed class LoadRollback
     public bool IsRunning => _context.Stage.LastCopy == LastCopy.BeingRestored;
 
     /// <summary>True if a <see cref="Step"/> can make progress.</summary>
-    public bool IsDue => IsRunning && !_context.Stage.IsSettingAside && !_returns.Held.BlocksLoading;
+    public bool IsDue =>
+        _context.Stage is { LastCopy: LastCopy.BeingRestored, IsSettingAside: false } && !_returns.Held.BlocksLoading;
 
     /// <summary>Reads about so many bytes.</summary>
     /// <param name="byteBudget">The size of the step.</param>
@@ -88,9 +89,7 @@ public sealed class LoadRollback
         CloseReader();
         (_phase, _restorer) = (Phase.SettingAside, new(this, found));
         _registrar.TryRebuild(
-            DiscardCause.InterruptedLoad,
-            new() { HasOlderCopy = true },
-            "its load was interrupted, and no node with a complete copy serves");
+            new Finding.InterruptedLoad(), "its load was interrupted, and no node with a complete copy serves");
     }
 
     private void Restore(IFolderReader reader, int byteBudget)
@@ -99,9 +98,10 @@ public sealed class LoadRollback
         var isFolderRead = reader.Step(byteBudget, restorer);
         // The rebuild has given up the claims to these mutations.
         _returns.Rebuild.ForgetClaims();
-        if (restorer.IsDone && restorer.Gaps == 0)
+        if (restorer.IsDone)
             End(LastCopy.Restored);
-        else if (isFolderRead || restorer.IsDone)
+        // The files have been damaged since the search, which the next search will find.
+        else if (isFolderRead)
             Cancel();
     }
 
@@ -150,16 +150,12 @@ public sealed class LoadRollback
 
         public bool IsDone => _number >= range.End;
 
-        /// <summary>The damage that has appeared in the range since the search.</summary>
-        public int Gaps { get; private set; }
-
         public override void Apply(LogItem item)
         {
-            if (IsDone)
+            if (IsDone || rollback._reader!.Gaps > 0)
                 return;
             _number++;
-            Gaps = rollback._reader!.Gaps;
-            if (Gaps > 0 || _number <= range.Begin || !ChangesKeyspace(item))
+            if (_number <= range.Begin || !ChangesKeyspace(item))
                 return;
             rollback._recovery.Apply(item);
             rollback._context.Outbox.PersistNow(item);
