@@ -5,6 +5,7 @@ safety_modes=(
   "" --quorum --linearizable --leader "--leader --calm"
   "--resets "{--leader,--collections,"--groups --leader"}
   "--losses "{--leader,--collections,"--groups --leader","--groups --collections","--leader --forgets"}
+  --recoveries{," --collections"," --groups"}
   "--copies "{--leader,--collections,"--leader --forgets",--linearizable}
   --collections{," --calm"," --linearizable"," --linearizable --calm"}
   --groups{," --calm"," --quorum"," --linearizable"," --leader"," --leader --calm"}

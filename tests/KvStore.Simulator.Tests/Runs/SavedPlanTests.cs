@@ -67,6 +67,18 @@ public static class SavedPlanTests
             Simulation.Run(PlanFile.Read(Path.Combine(Folder, file))).Violation.ShouldBeNull();
     }
 
+    /// <summary>Known faults of <c>wait-for-copy</c>. Move a plan to <c>Safety</c> when its fault is mended.</summary>
+    [Trait("Category", "Gate")]
+    public sealed class Open
+    {
+        [Theory]
+        [InlineData("a-returning-leader-keeps-its-vote.plan", "votes stay")]
+        [InlineData("a-tail-stays-lost-after-a-second-fault.plan", "uncopied writes stay lost")]
+        public void A_plan_still_shows_its_fault(string file, string invariant) =>
+            Simulation.Run(PlanFile.Read(Path.Combine(Folder, "Open", file))).Violation.ShouldNotBeNull()
+                .ToString().ShouldStartWith(invariant);
+    }
+
     [Trait("Category", "Slow")]
     public sealed class Liveness
     {
