@@ -58,7 +58,7 @@ internal sealed partial class FaultInjector(
 
     private MembershipFaults Membership => field ??= new(queue, Period);
 
-    private SimulatedOperator Operator => field ??= new(cluster, queue, Model, coverage);
+    private SimulatedOperator Operator => field ??= new(cluster, queue, Model, Damage, coverage);
 
     private Procedures Procedures => field ??= new(queue);
 

@@ -10,7 +10,7 @@ namespace KvStore.Simulator.Faults;
 
 /// <summary>Sends an operator's commands: those of the schedule, and remedies once the faults are over.</summary>
 internal sealed class SimulatedOperator(
-    SimulatedCluster cluster, EventQueue queue, FaultModel model, CoverageCounts coverage)
+    SimulatedCluster cluster, EventQueue queue, FaultModel model, DiskDamage damage, CoverageCounts coverage)
 {
     public const string Chose = "an operator chose one of two databases";
 
@@ -101,7 +101,10 @@ internal sealed class SimulatedOperator(
         }
         ChooseDatabase();
         foreach (var group in cluster.Machines.Where(static m => m.IsWanted).GroupBy(static m => m.Group))
+        {
             GoOnWithoutCompleteCopy([.. group]);
+            AcceptDamageOfLastCopy([.. group]);
+        }
         // After a mishap, kv keep must suffice.
         if (!cluster.Operator.HasSplitHistory)
             ForgetTheReplaced();
@@ -161,6 +164,22 @@ internal sealed class SimulatedOperator(
             group.ForEach(StopWaitingForSeeds);
         else if (!replicas.Exists(static r => r!.Persistence.Rollback.IsRunning))
             AcceptLargestPart(group.Select(static m => m.Process!));
+    }
+
+    // All its peers serve another database, so none can ever repair it.
+    private void AcceptDamageOfLastCopy(List<Machine> group)
+    {
+        var waiting = group.FindAll(static m => m.Process?.Replica is not { Ready: true });
+        if (waiting is not [{ Process.Replica: { Persistence.NeedsDonor: true } replica } machine])
+            return;
+        var generation = replica.Status.Registry.Generation;
+        var isLastCopy = group.Count(m => m.Process!.Replica!.Status.Registry.Generation == generation) == 1;
+        if (!isLastCopy || replica.Administration.AwaitedMajority is null)
+            return;
+        coverage.Hit("an operator accepted the damage of a last copy");
+        cluster.Kill(machine);
+        damage.Accept(machine);
+        cluster.Start(machine);
     }
 
     private void StopWaitingForSeeds(Machine machine)

@@ -11,6 +11,7 @@ internal sealed class ValueLedger(ClientHistory history)
 {
     private readonly Dictionary<long, ClientOperation> _writers = [];
     private readonly Dictionary<long, Written> _mutations = [];
+    private readonly Dictionary<long, Written> _repeats = [];
     private readonly Dictionary<string, long> _counted = [];
     private readonly HashSet<string> _keys = [];
     private int _seen;
@@ -24,6 +25,12 @@ internal sealed class ValueLedger(ClientHistory history)
 
     /// <summary>The mutation that brought this value; null where none has come to light.</summary>
     public Written? MutationOf(long number) => _mutations.GetValueOrDefault(number);
+
+    /// <summary>The same for the last attempt of a repeated write. Only that one can have been answered.</summary>
+    public Written? AnsweredMutationOf(long number) => _repeats.GetValueOrDefault(number) ?? MutationOf(number);
+
+    /// <summary>Notes that a write has run again, because its first node did not answer.</summary>
+    public void AddRepeat(long number, Written written) => _repeats[number] = written;
 
     /// <summary>By how much all that has been called could have moved a counter, in either direction.</summary>
     public long CountedOn(string key)

@@ -36,7 +36,7 @@ internal static class SettingDraws
         })),
         ("kv.consistency.min-replicas-to-write", static (plan, random) => plan with
         {
-            MinReplicasToWrite = IsRare(random) ? 1 : 0,
+            MinReplicasToWrite = IsRare(random) && plan.GroupSize > 1 ? 1 : 0,
         }),
         ("kv.consistency.min-replicas-max-lag", static (plan, random) => plan with
         {

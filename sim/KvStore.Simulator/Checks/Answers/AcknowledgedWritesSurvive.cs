@@ -154,7 +154,7 @@ internal sealed class AcknowledgedWritesSurvive(RunView view) : Invariant(view)
     {
         if (ValueText.LastNumber(value) is not { } number)
             return;
-        if (View.Values.MutationOf(number) is { } written)
+        if (View.Values.AnsweredMutationOf(number) is { } written)
             Promise(written);
         else
             Fail($"{operation} is in no mutation that was accepted: {key}");

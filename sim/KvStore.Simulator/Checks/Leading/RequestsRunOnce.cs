@@ -47,7 +47,9 @@ internal sealed class RequestsRunOnce(RunView view) : Invariant(view)
             return;
         if (_renewals.Any(renewal => renewal.Arguments[1] == Covering.KeyOf(written.Key)))
             Omit("writes that a renewal may have repeated");
-        else if (!MayRunAgain(writer))
+        else if (MayRunAgain(writer))
+            View.Values.AddRepeat(number, written);
+        else
             Fail($"{writer} ran twice: {first} and {written}");
     }
 
