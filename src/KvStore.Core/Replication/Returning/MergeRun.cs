@@ -27,7 +27,7 @@ internal sealed class MergeRun(Merge merge, HeldKeys keys, bool mayBeAtomic, lon
 
     public Merge Merge => merge;
 
-    /// <summary>The last failed read; null if there was none.</summary>
+    /// <summary>Why the last slice could not be read; null if it could.</summary>
     public string? Failure { get; private set; }
 
     /// <summary>About the size of the keys that are merged.</summary>
@@ -74,6 +74,7 @@ internal sealed class MergeRun(Merge merge, HeldKeys keys, bool mayBeAtomic, lon
         {
             foreach (var write in Slice().SelectMany(static key => key.Writes).Where(static write => write.IsStub))
                 values[write.Stub] = write.Load().Value;
+            Failure = null;
             return values;
         }
         catch (UnreadableValueException error)

@@ -85,8 +85,10 @@ public sealed partial class ReplicaRegistry
         if (version == VersionWithoutGeneration)
             flags |= CompleteFlag;
         var namesReplica = replica != ReplicaId.None && incarnation != IncarnationId.None;
-        if (!namesReplica || !AreValid(flags, version))
+        if (!namesReplica)
             throw from.Malformed("an entry that names no replica");
+        if (!AreValid(flags, version))
+            throw from.Malformed("an entry with invalid flags");
         var isComplete = (flags & CompleteFlag) != 0;
         var voteChanges = version > VersionWithoutVotes ? from.UInt16() : ImpliedVoteChanges(isComplete);
         return new RegisteredReplica(
