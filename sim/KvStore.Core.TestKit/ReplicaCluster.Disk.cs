@@ -24,6 +24,9 @@ internal sealed partial class ReplicaCluster
     /// <summary>Whether a replica that must set its contents aside does so in this turn.</summary>
     public Func<Replica, bool> SetsAside { get; set; } = static _ => true;
 
+    /// <summary>The free space on each disk, for a rollback.</summary>
+    public long FreeBytes { get; set; } = long.MaxValue;
+
     /// <summary>The set-aside backups in a replica's folder, each as the versions of its keys.</summary>
     public IReadOnlyList<Dictionary<string, VersionStamp>> SetAside(Replica replica) =>
         _disks[replica.Incarnation].Shelf.Backups;
@@ -41,7 +44,7 @@ internal sealed partial class ReplicaCluster
     {
         var rollback = replica.Persistence.Rollback;
         if (rollback.IsDue && _disks.TryGetValue(replica.Incarnation, out var disk) && !IsSnapshotting(replica))
-            rollback.Step(RollbackItemsPerTurn, () => new ItemReader([.. disk.Items]));
+            rollback.Step(RollbackItemsPerTurn, FreeBytes, () => new ItemReader([.. disk.Items]));
     }
 
     /// <summary>Counts its budget in items.</summary>

@@ -11,7 +11,7 @@ internal sealed class OperatorActions
     /// <summary>Called with each replica that it gives up by <c>kv forget</c>.</summary>
     public Action<ReplicaId> Forgot { get; set; } = static _ => { };
 
-    /// <summary>The processes that it has told to serve their incomplete data, and what each had said is missing.</summary>
+    /// <summary>The processes that it has told to serve a part, and what each had said is missing.</summary>
     public Dictionary<NodeProcess, string> AcceptedParts { get; } = [];
 
     /// <summary>The machine whose data it keeps if that one asks; null to follow the nodes' advice.</summary>

@@ -20,6 +20,9 @@ internal sealed class CoverageCounts
     /// <summary>What the declared targets call a fault.</summary>
     public static string NameOf(FaultKind fault) => FaultPrefix + fault;
 
+    /// <summary>The name under which the faults that were triggered in a state are counted.</summary>
+    public static string NameOf(RecoveryState state) => $"a fault during a recovery: {state}";
+
     /// <inheritdoc cref="NameOf(FaultKind)"/>
     public static string NameOf(LastingKind fault) => $"{FaultPrefix}lasting {fault}";
 

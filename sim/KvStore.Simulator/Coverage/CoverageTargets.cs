@@ -4,7 +4,6 @@ using KvStore.Core.Log.Reading;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Storage.Cold;
 using KvStore.Simulator.Disk;
-using KvStore.Simulator.Faults;
 using KvStore.Simulator.Network;
 using KvStore.Simulator.Plans;
 
@@ -268,7 +267,7 @@ internal static class CoverageTargets
     private static IReadOnlyList<CoverageTarget> OfRecoveries =>
     [
         .. Enum.GetValues<RecoveryState>()
-            .Select(static state => new CoverageTarget(TriggeredFaults.NameOf(state), "It happened.")),
+            .Select(static state => new CoverageTarget(CoverageCounts.NameOf(state), "It happened.")),
     ];
 
     private static CoverageTarget TargetOf(FaultKind kind) => new(CoverageCounts.NameOf(kind), "It happened.");

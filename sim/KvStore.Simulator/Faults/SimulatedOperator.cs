@@ -100,7 +100,8 @@ internal sealed class SimulatedOperator(
             apart = 0;
         }
         ChooseDatabase();
-        foreach (var group in cluster.Machines.Where(static m => m.IsWanted).GroupBy(static m => m.Group))
+        var wanted = cluster.Machines.Where(static m => m.IsWanted);
+        foreach (var group in wanted.GroupBy(static m => m.Group, StringComparer.Ordinal))
         {
             GoOnWithoutCompleteCopy([.. group]);
             AcceptDamageOfLastCopy([.. group]);
@@ -162,7 +163,7 @@ internal sealed class SimulatedOperator(
             return;
         if (replicas.TrueForAll(static r => r!.Administration.AwaitsSeeds))
             group.ForEach(StopWaitingForSeeds);
-        else if (!replicas.Exists(static r => r!.Persistence.Rollback.IsRunning))
+        else if (!replicas.Exists(static r => r!.Persistence.Rollback is { IsRunning: true, Obstacle: null }))
             AcceptLargestPart(group.Select(static m => m.Process!));
     }
 

@@ -12,8 +12,6 @@ internal sealed class TriggeredFaults(
 {
     private readonly List<Fault> _armed = [];
 
-    public static string NameOf(RecoveryState state) => $"a fault during a recovery: {state}";
-
     public void Arm(Fault fault)
     {
         _armed.Add(fault);
@@ -62,7 +60,7 @@ internal sealed class TriggeredFaults(
             Victims.WholeGroup => [recovering, .. peers],
             _ => peers,
         };
-        coverage.Hit(NameOf(trigger.State));
+        coverage.Hit(CoverageCounts.NameOf(trigger.State));
         foreach (var victim in victims)
             inject(fault with { Trigger = null, Machine = victim.Index });
     }

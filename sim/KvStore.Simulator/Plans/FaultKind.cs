@@ -217,7 +217,7 @@ internal enum FaultKind
 /// <param name="Value">How much: milliseconds of a clock's step, a choice among machines as bits.</param>
 internal readonly record struct Fault(TimeSpan At, FaultKind Kind, int Machine, int Other, TimeSpan Duration, int Value)
 {
-    /// <summary>What it waits for from its time on, which also chooses its machines; null if it does not wait.</summary>
+    /// <summary>The state that it waits for, which also chooses its machines; null if it does not wait.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Trigger? Trigger { get; init; }
 

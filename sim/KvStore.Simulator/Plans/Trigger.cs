@@ -1,6 +1,6 @@
 namespace KvStore.Simulator.Plans;
 
-/// <summary>A state in which a node recovers from an earlier fault. Most are too short for a fault at a random time.</summary>
+/// <summary>A state in which a node recovers from an earlier fault. Random faults rarely hit one.</summary>
 internal enum RecoveryState
 {
     /// <summary>It claims the leadership, and runs no command yet.</summary>

@@ -100,7 +100,7 @@ namespace KvStore.Simulator.Runs;
 // 43. With --recoveries, a voter whose disk is intact gives up its vote only if the voters or an operator decide so.
 // 44. A node with a log founds a database on incomplete contents only on an operator's command, after it has said what
 //     is missing.
-// 45. With --recoveries --copies, the writes that a deposed leader had neither copied nor acknowledged never take effect.
+// 45. With --recoveries --copies, a deposed leader's uncopied, unacknowledged writes never take effect.
 //
 // With groups, the invariants about replicas hold within each group, and those about clients across groups. A flush may
 // clear a key up to three times during its call.

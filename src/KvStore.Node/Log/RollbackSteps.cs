@@ -3,15 +3,14 @@ using KvStore.Core.Log.Reading;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Lifecycle;
 using KvStore.Node.Polling;
-using KvStore.Node.Reporting;
 
 namespace KvStore.Node.Log;
 
 /// <summary>Runs a <see cref="LoadRollback"/> on the data folder, one step in each of the store's rounds.</summary>
 internal sealed class RollbackSteps(
-    IDisk disk, Replica replica, LogWriter writer, Snapshotter snapshots, RepairLog log, IActorRef store)
+    IDisk disk, Replica replica, LogWriter writer, Snapshotter snapshots, IActorRef store)
 {
-    /// <summary>The pause after a failed read.</summary>
+    /// <summary>The pause after a failed read, or while the disk has no room.</summary>
     private const long RetryMs = 5_000;
 
     private bool _isQueued;
@@ -34,9 +33,11 @@ internal sealed class RollbackSteps(
     {
         if (CanStep)
             TryStep();
-        _isQueued = CanStep;
+        _isQueued = CanStep && Rollback.Obstacle is null;
         if (_isQueued)
             new Reminder(store, RollbackStep.Instance).TellAtEndOfRound();
+        if (Rollback.Obstacle is not null)
+            _retryAtMs = replica.ElapsedMs + RetryMs;
     }
 
     private void TryStep()
@@ -44,13 +45,13 @@ internal sealed class RollbackSteps(
         try
         {
             Rollback.Step(
-                StartupRecovery.StepBytes, () => new SalvageReader(disk.Files, disk.Open, replica.Persistence.Folder));
+                StartupRecovery.StepBytes,
+                disk.FreeBytes - replica.Data.StoredBytes,
+                () => new SalvageReader(disk.Files, disk.Open, replica.Persistence.Folder));
         }
-        catch (Exception error) when (error is IOException or CorruptLogException)
+        catch (Exception error) when (error is IOException or CorruptLogException or UnauthorizedAccessException)
         {
-            Rollback.Cancel();
-            _retryAtMs = replica.ElapsedMs + RetryMs;
-            log.NotRolledBack(error.Message);
+            Rollback.OnFailed(error.Message);
         }
     }
 }

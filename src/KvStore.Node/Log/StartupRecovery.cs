@@ -95,6 +95,8 @@ internal sealed class StartupRecovery(
         // An operator who accepts damage may have restored an older copy of the folder, which shows none.
         if (settings.AcceptDamage)
             replica.Persistence.ForgetVote();
+        if (settings.AcceptDamage && Report.AcceptedDamage)
+            replica.Persistence.AcceptPart();
         return reader.Tail!;
     }
 

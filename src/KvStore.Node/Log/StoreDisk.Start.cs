@@ -55,7 +55,7 @@ internal sealed partial class StoreDisk
             Calls = Log.Calls,
             Markers = Log.Markers,
         };
-        _rollback = new(_disk, _replica, writer, _snapshots, _operatorLog.Repair, _store);
+        _rollback = new(_disk, _replica, writer, _snapshots, _store);
         var scrubIntervalMs = (long)_settings.ScrubInterval.TotalMilliseconds;
         var scrubber = new Scrubber(_disk, writer, file, scrubIntervalMs);
         // The file is intact again, but the place that has failed once is not trusted.

@@ -3,7 +3,7 @@ using KvStore.Core.Replication.Lifecycle;
 
 namespace KvStore.Node.Reporting;
 
-/// <summary>The log lines of a data folder's repair from the peers, and of a load's rollback.</summary>
+/// <summary>The log lines of a data folder's repair from the peers, and of its old files during a load.</summary>
 internal sealed class RepairLog(ILoggingAdapter log)
 {
     public void Waiting(string folder, CorruptLogException? damage, long patienceMs) => log.Error(
@@ -30,9 +30,6 @@ internal sealed class RepairLog(ILoggingAdapter log)
 
     public void GivingUpOldFiles() => log.Warning(
         "the disk has no room for both the old data and the data being loaded, so the old files are deleted now");
-
-    public void NotRolledBack(string error) =>
-        log.Error("the data from before the interrupted load can't be read, so the node retries: {0}", error);
 
     public void NotKept(string error) =>
         log.Error("the damaged files could not be kept, so everything after the damage is dropped: {0}", error);

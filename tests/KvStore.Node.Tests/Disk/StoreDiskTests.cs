@@ -1,6 +1,7 @@
 using System.Reflection;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Storage;
 using KvStore.Node.Disk;
 using KvStore.Node.Log;
@@ -120,6 +121,27 @@ public sealed class StoreDiskTests : NodeSpec
         var reopened = await OpenAsync(folder, restarted, new());
         (restarted.Data.Count, restarted.Data.Digest()).ShouldBe((101, digest));
         reopened.Stop(isInOrder: true);
+    }
+
+    [Fact]
+    public async Task A_requested_snapshot_waits_for_the_end_of_a_load()
+    {
+        using var disk = new FileDisk(_folder);
+        using var replica = new Replica(new ReplicaSettings { Durable = true }, new(7), 1, "member");
+        var log = await OpenAsync(disk, replica, new() { Fsync = FsyncPolicy.Never });
+        replica.Writes.Set("key"u8, "value"u8);
+        Write(log, replica);
+        replica.Persistence.Restore(new ReadyItem());
+        replica.Persistence.Restore(new RebuildItem());
+
+        log.StartSnapshot().ShouldBeNull();
+        log.SnapshotIfDue();
+        log.Info.RunningSnapshotMs.ShouldBeNull();
+
+        replica.Persistence.Restore(new ReadyItem());
+        log.SnapshotIfDue();
+        log.Info.RunningSnapshotMs.ShouldNotBeNull();
+        log.Stop(isInOrder: true);
     }
 
     [Fact]

@@ -76,7 +76,7 @@ public static class SavedPlanTests
         [InlineData("a-tail-stays-lost-after-a-second-fault.plan", "uncopied writes stay lost")]
         public void A_plan_still_shows_its_fault(string file, string invariant) =>
             Simulation.Run(PlanFile.Read(Path.Combine(Folder, "Open", file))).Violation.ShouldNotBeNull()
-                .ToString().ShouldStartWith(invariant);
+                .Invariant.ShouldBe(invariant);
     }
 
     [Trait("Category", "Slow")]

@@ -35,5 +35,6 @@ internal sealed class FoundingHolds
 
     public void OnComplete() => ChosenCopy = null;
 
-    public void OnServing() => PartConsent = Consent.None;
+    /// <summary>The consent was for one part, which is now served or replaced.</summary>
+    public void EndConsent() => PartConsent = Consent.None;
 }

@@ -53,6 +53,9 @@ internal sealed class ReplicaStage
 
     public LastCopy LastCopy { get; private set; }
 
+    /// <summary>The size of that copy, while the replica <see cref="CanRollBack"/>.</summary>
+    public long LastCopyEntries { get; private set; }
+
     /// <summary>True if the keyspace is incomplete, and the data folder has one that was complete.</summary>
     public bool CanRollBack => LastCopy is LastCopy.InFolder or LastCopy.BeingRestored;
 
@@ -111,12 +114,12 @@ internal sealed class ReplicaStage
     public void EndSetAside() => Enter(Progress);
 
     /// <summary>The keyspace is emptied for a load or a rollback.</summary>
-    /// <param name="leavesCopy">Whether it had entries, and the data folder still has them.</param>
-    public void Empty(bool leavesCopy)
+    /// <param name="entriesOnDisk">The number of its entries, if the data folder still has them; otherwise 0.</param>
+    public void Empty(long entriesOnDisk)
     {
         Require(State is not (SettingAside or Serving), "empty its keyspace");
-        if (!CanRollBack)
-            LastCopy = leavesCopy && LastCopy != LastCopy.None ? LastCopy.InFolder : LastCopy.None;
+        if (LastCopy is LastCopy.InKeyspace or LastCopy.Restored)
+            (LastCopy, LastCopyEntries) = (entriesOnDisk > 0 ? LastCopy.InFolder : LastCopy.None, entriesOnDisk);
         Advance(new Joining());
     }
 

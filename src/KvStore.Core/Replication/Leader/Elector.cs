@@ -129,7 +129,8 @@ internal sealed class Elector
     /// <param name="hasPaused">Whether this is the first tick after a pause.</param>
     public void Tick(bool hasPaused)
     {
-        if (hasPaused && _peers.HasMembers && IsClaiming)
+        var mayHaveSuccessor = hasPaused && _peers.HasMembers;
+        if (mayHaveSuccessor && IsClaiming)
             Claim();
         _links.Tick();
         _candidates.IgnoreDispensable(IsEligible);

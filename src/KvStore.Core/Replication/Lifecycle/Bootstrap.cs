@@ -39,9 +39,9 @@ internal sealed class Bootstrap(
     private bool HasOnlyPart => context.Stage switch
     {
         { IsComplete: true } or { Salvage: not null } => false,
+        _ when context.Founding.PartConsent == Consent.Given => false,
         { CanRollBack: true } => true,
         { LastCopy: not LastCopy.None } => false,
-        _ when context.Founding.PartConsent == Consent.Given => false,
         // A node without a log is a cache, which is more useful in part than not at all.
         _ => context.Settings.Durable && status.Entries > 0,
     };
@@ -114,7 +114,7 @@ internal sealed class Bootstrap(
     private void Serve()
     {
         returns.Rebuild.EndLoading();
-        context.Founding.OnServing();
+        context.Founding.EndConsent();
         _target = null;
         _quorum.Reset();
         context.Reservation.Extend();
@@ -205,13 +205,14 @@ internal sealed class Bootstrap(
     {
         if (_donors.HasCompleteCandidate() || _donors.MayAnyMemberDonate())
             return;
-        if (context.Stage.CanRollBack)
-        {
-            rollback.Begin();
+        rollback.Begin();
+        if (rollback is { IsRunning: true, Obstacle: null })
             return;
-        }
+        var entries = returns.Rebuild.Entries;
         AwaitedMajority =
-            $"{NameLoad()} was interrupted after {status.Entries} entries, and no node that it sees has the rest";
+            $"{NameLoad()} was interrupted after {entries} entries, and no node that it sees has the rest";
+        if (rollback.Obstacle is { } obstacle)
+            AwaitedMajority += $"; {obstacle}";
         context.Founding.AskForConsent(isAsked: true);
     }
 
@@ -224,6 +225,8 @@ internal sealed class Bootstrap(
     // they merge as after a partition.
     private bool IsFirstToServe()
     {
+        if (_donors.HasLargerSuccessor(status.Entries))
+            return false;
         var better = _donors.CountBetter(status.Entries);
         var isBest = better == 0 && !_donors.MayAnyMemberDonate();
         return isBest || _quorum.HasWaitedFor(better);
@@ -236,6 +239,7 @@ internal sealed class Bootstrap(
         // No vector says what an incomplete keyspace lacks, so it must not pass for one of its old generation.
         if (peers.Registry.Generation == 0 || !context.Stage.IsComplete)
         {
+            rollback.Cancel();
             registrar.BeginGeneration();
             definitions.Found();
         }

@@ -36,6 +36,16 @@ internal sealed class Donors(ReplicaContext context, Peers peers)
         (p.Complete, p.Entries, context.Identity.Incarnation)
             .CompareTo((context.Stage.IsComplete, entries, p.Replica)) >= 0);
 
+    /// <summary>Whether a peer has another database of at least this size, which this replica will load.</summary>
+    public bool HasLargerSuccessor(long entries)
+    {
+        // A repair, or a part that an operator has accepted, is compared with that database only once it is served.
+        if (context is not { Stage: { IsComplete: false, Salvage: null }, Founding.PartConsent: not Consent.Given })
+            return false;
+        return peers.All.Where(static p => p is { Complete: true, IsReachable: true, IsHeard: true })
+            .Any(p => peers.Registry.DivergesFrom(p.Generation) && p.Entries >= entries);
+    }
+
     /// <summary>Whether some member may still become a donor, or has not been heard yet.</summary>
     public bool MayAnyMemberDonate() => peers.Members.Any(member => MayDonate(member.Key, member.Value));
 

@@ -6,7 +6,7 @@ namespace KvStore.Core.Replication.Lifecycle;
 // entries, and a ReadyItem as its commit. No snapshot is taken before that, so the folder still has the old keyspace.
 // If the donor is lost and no other node has a complete copy, the replica rolls the load back:
 //
-// 1. It reads the folder to find the items of its last complete keyspace.
+// 1. It reads the folder to find the items of its last complete keyspace, and waits until the disk has room for them.
 // 2. It begins a rebuild, which sets the loaded part aside and empties the keyspace.
 // 3. It reads the folder again, and applies and logs those items.
 //
@@ -19,6 +19,12 @@ namespace KvStore.Core.Replication.Lifecycle;
 /// </summary>
 public sealed class LoadRollback
 {
+    /// <summary>The disk must have this part more than the estimate, for the log's segments.</summary>
+    private const int MarginPart = 4;
+
+    /// <summary>About the size of an item in the log without its records.</summary>
+    private const int ItemBytes = 48;
+
     private readonly ReplicaContext _context;
     private readonly Returns _returns;
     private readonly Registrar _registrar;
@@ -36,8 +42,10 @@ public sealed class LoadRollback
     private enum Phase
     {
         Searching,
+        AwaitingRoom,
         SettingAside,
         Restoring,
+        Damaged,
     }
 
     /// <summary>True while a snapshot would delete the files of the last complete keyspace.</summary>
@@ -47,28 +55,47 @@ public sealed class LoadRollback
     /// <summary>True while the rollback reads those files, so that no snapshot may begin.</summary>
     public bool IsRunning => _context.Stage.LastCopy == LastCopy.BeingRestored;
 
+    /// <summary>Why the running rollback does not advance; null if it does. A step now and then tries again.</summary>
+    public string? Obstacle { get; private set; }
+
     /// <summary>True if a <see cref="Step"/> can make progress.</summary>
     public bool IsDue =>
         _context.Stage is { LastCopy: LastCopy.BeingRestored, IsSettingAside: false } && !_returns.Held.BlocksLoading;
 
     /// <summary>Reads about so many bytes.</summary>
     /// <param name="byteBudget">The size of the step.</param>
+    /// <param name="freeBytes">The free space on the disk, after a backup of the keyspace.</param>
     /// <param name="open">Opens the folder, to which all items must have been written.</param>
-    /// <exception cref="IOException">A file can't be read. The owner must <see cref="Cancel"/>.</exception>
-    public void Step(int byteBudget, Func<IFolderReader> open)
+    /// <exception cref="IOException">A file can't be read. The owner must call <see cref="OnFailed"/>.</exception>
+    public void Step(int byteBudget, long freeBytes, Func<IFolderReader> open)
     {
         ArgumentNullException.ThrowIfNull(open);
-        if (_phase == Phase.SettingAside)
+        switch (_phase)
         {
-            _returns.Rebuild.ClearContents();
-            _phase = Phase.Restoring;
-            return;
+            case Phase.Searching:
+                Obstacle = null;
+                Search(_reader ??= open(), byteBudget);
+                break;
+            case Phase.AwaitingRoom:
+                SetPartAsideIfRoom(freeBytes);
+                break;
+            case Phase.SettingAside:
+                _returns.Rebuild.ClearContents();
+                _phase = Phase.Restoring;
+                break;
+            case Phase.Restoring:
+                Restore(_reader ??= open(), byteBudget);
+                break;
+            default:
+                break;
         }
-        _reader ??= open();
-        if (_phase == Phase.Searching)
-            Search(_reader, byteBudget);
-        else
-            Restore(_reader, byteBudget);
+    }
+
+    /// <summary>Reports a failed read. The next step begins again.</summary>
+    public void OnFailed(string error)
+    {
+        Reset();
+        Obstacle = $"its old data can't be read: {error}";
     }
 
     /// <summary>Closes the folder. The replica begins again if it still needs its last copy.</summary>
@@ -81,13 +108,27 @@ public sealed class LoadRollback
         _finder ??= new(reader);
         if (!reader.Step(byteBudget, _finder))
             return;
-        if (_finder.Found is not { } found)
-        {
+        CloseReader();
+        if (_finder.Found is not null)
+            _phase = Phase.AwaitingRoom;
+        else if (reader.Gaps > 0)
+            (_phase, Obstacle) = (Phase.Damaged, "its old data is damaged, which a restart will report");
+        // The disk had no room for both, so a snapshot has replaced it.
+        else
             End(LastCopy.None);
+    }
+
+    // Without room, the log would stop halfway, and no snapshot could free any.
+    private void SetPartAsideIfRoom(long freeBytes)
+    {
+        var found = _finder!.Found!.Value;
+        var neededBytes = found.Bytes + (found.Bytes / MarginPart);
+        if (neededBytes > freeBytes)
+        {
+            Obstacle = $"restoring its old data needs {neededBytes - freeBytes} more bytes of free disk space";
             return;
         }
-        CloseReader();
-        (_phase, _restorer) = (Phase.SettingAside, new(this, found));
+        (_phase, _restorer, Obstacle) = (Phase.SettingAside, new(this, found), null);
         _registrar.TryRebuild(
             new Finding.InterruptedLoad(), "its load was interrupted, and no node with a complete copy serves");
     }
@@ -102,13 +143,18 @@ public sealed class LoadRollback
             End(LastCopy.Restored);
         // The files have been damaged since the search, which the next search will find.
         else if (isFolderRead)
-            Cancel();
+            Reset();
+    }
+
+    private void Reset()
+    {
+        CloseReader();
+        (_phase, _finder, _restorer, Obstacle) = (Phase.Searching, null, null, null);
     }
 
     private void End(LastCopy outcome)
     {
-        CloseReader();
-        (_phase, _finder, _restorer) = (Phase.Searching, null, null);
+        Reset();
         _context.NeedsTick |= IsRunning;
         _context.Stage.EndRollback(outcome);
     }
@@ -120,13 +166,14 @@ public sealed class LoadRollback
     }
 
     /// <summary>The items of a keyspace, by their numbers in the folder. The end is exclusive.</summary>
-    private readonly record struct ItemRange(long Begin, long End);
+    private readonly record struct ItemRange(long Begin, long End, long Bytes);
 
     /// <summary>Finds the last keyspace that was complete when it was emptied.</summary>
     private sealed class CopyFinder(IFolderReader reader) : LogItemSink
     {
         private long _number;
         private long _begin;
+        private long _bytes;
         private bool _isComplete;
 
         public ItemRange? Found { get; private set; }
@@ -134,13 +181,19 @@ public sealed class LoadRollback
         public override void Apply(LogItem item)
         {
             _number++;
+            _bytes += item switch
+            {
+                MutationsItem mutations => mutations.Message.Records.Length + ItemBytes,
+                EntriesItem entries => entries.Records.Length + ItemBytes,
+                _ => 0,
+            };
             if (item is ReadyItem)
                 (_isComplete, Found) = (true, null);
             if (item is not RebuildItem)
                 return;
             if (_isComplete && reader.Gaps == 0)
-                Found = new(_begin, _number);
-            (_begin, _isComplete) = (_number, false);
+                Found = new(_begin, _number, _bytes);
+            (_begin, _bytes, _isComplete) = (_number, 0, false);
         }
     }
 

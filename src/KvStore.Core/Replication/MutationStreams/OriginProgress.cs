@@ -50,6 +50,9 @@ public sealed class OriginProgress
     /// <summary>True when something of the origin is held, or may be, that its number does not say.</summary>
     public bool HoldsBeyond => _beyond.Count > 0 || _seen > Clock;
 
+    /// <summary>Whether it has writes beyond a gap that a peer may still lack. A closed origin has none.</summary>
+    internal bool HasOpenWritesBeyond => !IsClosed && HoldsBeyond;
+
     /// <summary>
     /// The clock of the newest entry that came without its number and may be beyond <see cref="Applied"/>; 0 for none.
     /// </summary>

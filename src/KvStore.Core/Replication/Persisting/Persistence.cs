@@ -122,9 +122,10 @@ public sealed class Persistence
         _quorum.Electorate.Forget();
         _groups.LoseVotes();
         _quorum.Electorate.IsLossAccepted = !NeedsDonor;
-        if (!NeedsDonor)
-            _context.Founding.AcceptPart();
     }
+
+    /// <summary>Reports that an operator has accepted the recovered part of a damaged folder as the keyspace.</summary>
+    public void AcceptPart() => _context.Founding.AcceptPart();
 
     /// <summary>Reports that recovery has stopped at damage. This logs nothing, since it may yet be undone.</summary>
     public void SuspendRecovery() => _context.Stage.RequireDonor();

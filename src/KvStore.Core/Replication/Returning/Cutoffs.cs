@@ -91,7 +91,7 @@ internal sealed class Cutoffs
     public VersionVector Own => new(_origins.Select(static o => KeyValuePair.Create(o.Key, o.Value.Own)));
 
     /// <summary>An upper bound of the clocks for which <see cref="IsCopy"/> holds; 0 if it never does.</summary>
-    public ulong LastCopyClock => _receipts.Count == 0 ? 0 : _receipts.Max(static receipt => receipt.Last.Clock);
+    public ulong LastCopyClock => _receipts.Select(static receipt => receipt.Last.Clock).DefaultIfEmpty().Max();
 
     /// <summary>
     /// Whether a replica from this one's side of the partition wrote a version in its merge. The writes that it lacked
@@ -106,9 +106,8 @@ internal sealed class Cutoffs
     /// <summary>False if the cutoff of an unseen version is only a lower bound.</summary>
     public bool IsExact(VersionStamp version) => _origins[version.Incarnation].IsExact;
 
-    // Writes beyond a gap count only while the origin is open.
     private static bool HasAllWrites(OriginMark theirs, OriginProgress own) =>
-        own.Applied <= theirs.Number && (own.IsClosed || !own.HoldsBeyond);
+        own.Applied <= theirs.Number && !own.HasOpenWritesBeyond;
 
     // The clock of the last write that the majority has received; null if none of the three sources knows it.
     private static ulong? ExactClock(

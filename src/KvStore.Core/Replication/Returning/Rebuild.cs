@@ -44,7 +44,9 @@ internal sealed class Rebuild(
     public bool CanBackUp =>
         context.Settings.Durable && (contents.Keyspace.Live > 0 || definitions.Current.HasBackupContents);
 
-    private bool HasEntries => contents.Keyspace.Count > 0 || contents.Keyspace.FlushVersion != default;
+    public long Entries => contents.Keyspace.Count;
+
+    private bool HasEntries => Entries > 0 || contents.Keyspace.FlushVersion != default;
 
     /// <summary>The first step: it stops serving, and takes a new replica id and incarnation.</summary>
     /// <param name="isRestOnPeers">True if the majority has all but the writes that this replica holds.</param>
@@ -110,6 +112,7 @@ internal sealed class Rebuild(
         ClearContents();
         context.Outbox.Persist(new LoadingItem(source.Collected, source.Clock));
         context.Stage.LoadFrom(source);
+        context.Founding.EndConsent();
     }
 
     /// <summary>Empties the keyspace, and logs that. The identity stays.</summary>
@@ -139,7 +142,7 @@ internal sealed class Rebuild(
 
     public void Clear()
     {
-        context.Stage.Empty(leavesCopy: context.Settings.Durable && contents.Keyspace.Count > 0);
+        context.Stage.Empty(entriesOnDisk: context.Settings.Durable ? contents.Keyspace.Count : 0);
         var vote = peers.Registrations.Vote;
         ForgetClaims();
         // Loading does not make a voter that has lost data a witness.

@@ -1,5 +1,3 @@
-using KvStore.Core.Versioning;
-
 namespace KvStore.Core.Replication.Returning;
 
 /// <summary>
@@ -25,7 +23,7 @@ internal sealed class ReturnMajority(ReplicaContext context, Peers peers, Origin
     /// this replica's side of the partition, and may never return.
     /// </summary>
     public List<Peer> HoldersIn(ReplicaRegistry registry) =>
-        [.. peers.All.Where(peer => peer.Complete && peer.IsHeard && registry.IsCurrent(peer.Replica))];
+        [.. peers.All.Where(peer => peer is { Complete: true, IsHeard: true } && registry.IsCurrent(peer.Replica))];
 
     /// <summary>
     /// Whether every node of the majority is back as an incomplete replica. Those may be waiting for this one to stop

@@ -1,4 +1,3 @@
-using KvStore.Core.Storage.Cold;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Returning;

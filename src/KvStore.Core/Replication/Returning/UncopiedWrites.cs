@@ -91,11 +91,14 @@ internal sealed class UncopiedWrites(ReplicaContext context, Peers peers, Mutati
 
     private bool Have(List<Peer> witnesses, IncarnationId origin, OriginProgress progress)
     {
-        if (origin == Origin || peers.IsLive(peers.Find(origin)))
+        // These are the writes to be discarded.
+        if (origin == Origin)
+            return true;
+        // A live origin has all its own writes.
+        if (peers.IsLive(peers.Find(origin)))
             return true;
         if (origin == peers.Registrations.CommitOrigin)
             return NumberAt(witnesses, origin) >= _first!.Value.Committed;
-        var hasUncomparedWrites = progress is { IsClosed: false, HoldsBeyond: true };
-        return !hasUncomparedWrites && NumberAt(witnesses, origin) >= progress.Applied;
+        return !progress.HasOpenWritesBeyond && NumberAt(witnesses, origin) >= progress.Applied;
     }
 }

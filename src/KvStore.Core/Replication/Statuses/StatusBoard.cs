@@ -28,11 +28,12 @@ internal sealed class StatusBoard(
     public long Entries => context.Stage switch
     {
         { IsComplete: true, NeedsDonor: false } when LetsOthersGoFirst => 0,
-        // These do not count as empty, so that no empty peer founds a database.
-        { NeedsDonor: true } or { IsComplete: false, Salvage.Origins.Count: > 0 } or { CanRollBack: true } =>
+        // A damaged replica does not count as empty, so that no empty peer founds a database.
+        { NeedsDonor: true } or { IsComplete: false, Salvage.Origins.Count: > 0 } =>
             Math.Max(1, contents.Keyspace.Count),
         // A peer with a smaller but whole keyspace needs no operator.
         _ when context.Founding.PartConsent == Consent.Asked => 1,
+        { CanRollBack: true } => Math.Max(context.Stage.LastCopyEntries, contents.Keyspace.Count),
         _ => contents.Keyspace.Count,
     };
 

@@ -25,7 +25,7 @@ public sealed class LifecycleTests
         static l => l.Serve(),
         static l => l.LoadFrom(Next),
         static l => l.Rebuild(),
-        static l => l.Empty(leavesCopy: false),
+        static l => l.Empty(entriesOnDisk: 0),
         static l => l.BeginSetAside(),
     ];
 

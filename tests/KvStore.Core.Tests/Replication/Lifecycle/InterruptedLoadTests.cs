@@ -2,6 +2,7 @@ using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Lifecycle;
 using KvStore.Core.Replication.LogItems;
+using KvStore.Core.Replication.Messages;
 using KvStore.Core.TestKit;
 
 namespace KvStore.Core.Tests.Replication.Lifecycle;
@@ -176,6 +177,52 @@ public sealed class InterruptedLoadTests
 
         cluster.ShouldAllServe("other", keys: 1);
         cluster.SetAside(returning).Skip(backups).Select(static backup => backup.Count).ShouldContain(Keys);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_rollback_without_room_touches_nothing_until_there_is_room_or_a_donor(bool donorReturns)
+    {
+        using var cluster = Filled(replicas: 2);
+        var (donor, returning) = Reload(cluster);
+        cluster.FreeBytes = 1_000;
+
+        cluster.Kill(donor);
+        cluster.Run(30_000);
+        returning.Administration.RebuildCause.ShouldBe(DiscardCause.Forgotten);
+        returning.Administration.AwaitsConsent.ShouldBeTrue();
+        returning.Administration.AwaitedMajority.ShouldEndWith("more bytes of free disk space");
+
+        if (donorReturns)
+            cluster.Restart(donor.Incarnation);
+        else
+            cluster.FreeBytes = 1_000_000;
+        cluster.Run(30_000);
+        cluster.ShouldAllServe("old", donorReturns ? 2 * Keys : Keys);
+    }
+
+    [Fact]
+    public void The_larger_of_two_old_keyspaces_is_served_although_it_takes_longer_to_restore()
+    {
+        using var cluster = new ReplicaCluster(3, Settings);
+        cluster.Run(2_000);
+        var (donor, stale) = (cluster.Replicas[0], cluster.Replicas[2]);
+        cluster.Write(donor, "old", keys: 100);
+        cluster.Kill(stale);
+        cluster.Turn(donor, r => r.Administration.Forget(stale.Administration.Settings.Name).ShouldBeNull());
+        cluster.Write(donor, "old", Keys);
+        var (_, returning) = Reload(cluster);
+        cluster.Loses = (from, to, message) => to == returning.Incarnation || message is not RegistryUpdate;
+        var forgotten = cluster.Restart(stale.Incarnation);
+        cluster.Turn(forgotten, r => r.Receive(new RegistryUpdate(donor.Incarnation, donor.Status.Registry)));
+        forgotten.Status.IsComplete.ShouldBeFalse();
+
+        cluster.Kill(donor);
+        cluster.Loses = static (_, _, _) => false;
+        cluster.Run(60_000);
+
+        cluster.ShouldAllServe("old", Keys);
     }
 
     [Fact]
