@@ -15,7 +15,7 @@ public static class Concerns
         "to found a new database without them, restart the waiting nodes with kv.cluster.wait-for-seeds = off";
 
     internal const string WithoutTheRest =
-        "if they are lost, restore a backup, or run kv keep on this node to serve that part without the other keys";
+        "if they are lost, run kv keep on this node to serve that part, and restore the other keys from a backup";
 
     /// <summary>From this part of a limit on it is near.</summary>
     private const double Near = 0.9;
@@ -122,7 +122,7 @@ public static class Concerns
         foreach (var (name, seconds) in status.Replication.Away)
         {
             // The registry of a folder that awaits its repair is out of date.
-            if (status is { IsLoading: true, Upkeep.DamageQuestion: not null }
+            if (status is { IsLoading: true, Upkeep.DamageQuestion: not null } or { AwaitsConsent: true }
                 || status.Upkeep.Disks.Any(disk => disk.Node == name))
                 continue;
             var remedy = !Capability.AutomaticForgetting.IsIn(status.Protocol.Active)
