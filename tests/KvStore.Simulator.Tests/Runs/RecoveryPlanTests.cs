@@ -1,5 +1,4 @@
 using KvStore.Simulator.Plans;
-using KvStore.Simulator.Tests.Mutants;
 
 namespace KvStore.Simulator.Tests.Runs;
 
@@ -8,7 +7,7 @@ public sealed class RecoveryPlanTests
     [Fact]
     public void Every_setting_of_consistency_and_cluster_is_drawn_or_has_a_reason_why_not()
     {
-        var settings = File.ReadLines(Path.Combine(Mutant.Root, "docs", "reference", "settings.md"))
+        var settings = File.ReadLines(Path.Combine(Mutants.Mutant.Root, "docs", "reference", "settings.md"))
             .Where(static line => line.StartsWith("| `kv.consistency.", StringComparison.Ordinal)
                 || line.StartsWith("| `kv.cluster.", StringComparison.Ordinal))
             .Select(static line => line.Split('`')[1]);
