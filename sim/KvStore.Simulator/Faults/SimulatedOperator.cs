@@ -167,20 +167,25 @@ internal sealed class SimulatedOperator(
             AcceptLargestPart(group.Select(static m => m.Process!));
     }
 
-    // All its peers serve another database, so none can ever repair it.
+    // All nodes run, and none has a complete copy of its database, so none can ever repair it.
     private void AcceptDamageOfLastCopy(List<Machine> group)
     {
-        var waiting = group.FindAll(static m => m.Process?.Replica is not { Ready: true });
-        if (waiting is not [{ Process.Replica: { Persistence.NeedsDonor: true } replica } machine])
+        var replicas = group.ConvertAll(static m => m.Process?.Replica);
+        if (replicas.Exists(static r => r is null or { Persistence.IsRecovering: true }))
             return;
-        var generation = replica.Status.Registry.Generation;
-        var isLastCopy = group.Count(m => m.Process!.Replica!.Status.Registry.Generation == generation) == 1;
-        if (!isLastCopy || replica.Administration.AwaitedMajority is null)
-            return;
-        coverage.Hit("an operator accepted the damage of a last copy");
-        cluster.Kill(machine);
-        damage.Accept(machine);
-        cluster.Start(machine);
+        var intact = replicas.Where(static r => r is { Status.IsComplete: true, Persistence.NeedsDonor: false })
+            .Select(static r => r!.Status.Registry.Generation).ToList();
+        foreach (var machine in group)
+        {
+            if (machine.Process!.Replica is not { Persistence.NeedsDonor: true } replica)
+                continue;
+            if (replica.Administration.AwaitedMajority is null || intact.Contains(replica.Status.Registry.Generation))
+                continue;
+            coverage.Hit("an operator accepted the damage of a last copy");
+            cluster.Kill(machine);
+            damage.Accept(machine);
+            cluster.Start(machine);
+        }
     }
 
     private void StopWaitingForSeeds(Machine machine)

@@ -1,4 +1,5 @@
 using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Messages;
 using KvStore.Node.Disk;
 using KvStore.Simulator.Disk;
 using KvStore.Simulator.Runtime;
@@ -40,9 +41,11 @@ internal sealed record ColdPlan
         // The other runs promise answers in time.
         var hasFaults = !plan.IsCalm && !plan.HasOnlySingleLosses
             && !(plan.Workload.UsesLeader && LeaderPlan.HasFailoversAndMovesOnly(plan));
+        // Under an older protocol, a node does not ask its peers for a damaged value.
+        var limit = plan.Replica.ProtocolLimit is > 0 and var own ? Math.Max(own, Capability.ValueRequests.Since) : 0;
         return plan with
         {
-            Replica = plan.Replica with { LeastColdBytes = Pick(1, 4, 8, 40) },
+            Replica = plan.Replica with { LeastColdBytes = Pick(1, 4, 8, 40), ProtocolLimit = limit },
             Durability = durability with
             {
                 SegmentBytes = 32 * 1024,

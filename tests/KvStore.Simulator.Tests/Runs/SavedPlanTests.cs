@@ -67,13 +67,14 @@ public static class SavedPlanTests
             Simulation.Run(PlanFile.Read(Path.Combine(Folder, file))).Violation.ShouldBeNull();
     }
 
-    /// <summary>Known faults of <c>wait-for-copy</c>. Move a plan to <c>Safety</c> when its fault is mended.</summary>
+    /// <summary>Known faults of a failover. Move a plan to <c>Safety</c> when its fault is mended.</summary>
     [Trait("Category", "Gate")]
     public sealed class Open
     {
         [Theory]
         [InlineData("a-returning-leader-keeps-its-vote.plan", "votes stay")]
         [InlineData("a-tail-stays-lost-after-a-second-fault.plan", "uncopied writes stay lost")]
+        [InlineData("a-repeated-write-is-not-refused-after-it-has-run.plan", "truthful errors")]
         public void A_plan_still_shows_its_fault(string file, string invariant) =>
             Simulation.Run(PlanFile.Read(Path.Combine(Folder, "Open", file))).Violation.ShouldNotBeNull()
                 .Invariant.ShouldBe(invariant);
