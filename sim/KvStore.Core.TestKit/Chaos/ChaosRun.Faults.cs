@@ -59,9 +59,20 @@ internal sealed partial class ChaosRun
         _excluded.Clear();
     }
 
+    /// <summary>An operator accepts the largest part of a load if that is all there is.</summary>
+    private void AcceptPart()
+    {
+        var asking = _cluster.Replicas.Where(static r => r.Administration.AwaitsConsent);
+        if (asking.MaxBy(static r => r.Data.EntryCount) is not { } largest)
+            return;
+        _cluster.Turn(largest, static r => r.Administration.KeepGeneration());
+        _cluster.Run(20_000);
+    }
+
     /// <summary>An operator chooses between established databases until one is left.</summary>
     private void ChooseDatabase()
     {
+        AcceptPart();
         for (var i = 0;
             i < _wanted && Any(static r => r is { Ready: true, Administration.Rival: not null }) is { } kept;
             i++)

@@ -188,10 +188,17 @@ public sealed class LargeReturnTests : IDisposable
         }
     }
 
+    // During a return, only a disk that is short of space takes a snapshot.
     private void SnapshotWhileCutOff()
     {
         CutOff();
-        Node.Process!.Disk!.StartSnapshot().ShouldBeNull();
+        var disk = Node.Process!.Disk!;
+        RunUntil(() =>
+        {
+            typeof(DiskRoom).GetProperty(nameof(DiskRoom.NeedsSnapshot))!.SetValue(disk.Log.Room, true);
+            disk.SnapshotIfDue();
+            return disk.Info.RunningSnapshotMs is not null;
+        });
         RunUntil(() => Node.Disk!.Files.Any(static name => LogFormat.TrySnapshot(name, out _)));
         _stage.Run(seconds: 1);
     }
