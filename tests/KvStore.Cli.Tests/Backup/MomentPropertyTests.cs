@@ -26,6 +26,10 @@ public sealed class MomentPropertyTests : IDisposable
         var (model, flushes) = (new Dictionary<long, string[]>(), new List<long>());
         _store.Serve();
         _store.Upgrade();
+        // A durable replica founds its database only once its clock reservation is synced.
+        Log();
+        Log();
+        Replica.Ready.ShouldBeTrue();
         for (var step = 1; step <= 600; step++)
         {
             Log();
