@@ -9,10 +9,10 @@ namespace KvStore.Core.Replication.Lifecycle;
 // 5. Serving. After a cold start of all nodes, the complete replica with the most entries serves first (Bootstrap).
 //
 // A rebuild discards the contents, and goes back to step 2 under a new identity (Rebuild). It can begin in any state,
-// and only DiscardRule allows it. The replica may have the only copy of a write, so before it loads, it sets its
-// contents aside in a synced backup. After a crash in between, recovery finds contents that are neither complete nor
-// part of a transfer, and writes the backup unless it exists. A replica that the voters forgot keeps less (Merge),
-// because a majority is known to have the rest.
+// and only DiscardRule allows it. The replica may have the only copy of a write, so it usually sets its contents aside
+// in a synced backup before it loads. After a crash in between, recovery finds contents that are neither complete nor
+// part of a transfer, and writes the backup unless it exists. It keeps less if the peers are known to have the rest:
+// when the voters forgot it (Merge), or when it drops writes that nobody was told of (UncopiedWrites).
 //
 // A load keeps the old contents in the data folder until it is complete. If no node can finish it, the replica goes
 // back to them (LoadRollback). One that has no old contents serves its part only on an operator's command.
