@@ -37,7 +37,7 @@ internal sealed class SnapshotSchedule(
     /// <summary>True while a load may have to be rolled back. Only a disk without room for both ends that.</summary>
     public bool AwaitsEndOfLoad =>
         replica.Persistence.Rollback is var rollback
-        && (rollback.IsRunning || (rollback.NeedsOldFiles && !room.NeedsSnapshot));
+        && (rollback.IsRunning || (rollback.NeedsOldFiles && !room.IsTight));
 
     /// <summary>Snapshots that have failed in a row.</summary>
     public int Failures { get; private set; }

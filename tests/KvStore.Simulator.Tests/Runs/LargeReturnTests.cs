@@ -193,9 +193,10 @@ public sealed class LargeReturnTests : IDisposable
     {
         CutOff();
         var disk = Node.Process!.Disk!;
+        disk.StartSnapshot().ShouldBeNull();
         RunUntil(() =>
         {
-            typeof(DiskRoom).GetProperty(nameof(DiskRoom.NeedsSnapshot))!.SetValue(disk.Log.Room, true);
+            typeof(DiskRoom).GetProperty(nameof(DiskRoom.IsTight))!.SetValue(disk.Log.Room, true);
             disk.SnapshotIfDue();
             return disk.Info.RunningSnapshotMs is not null;
         });
