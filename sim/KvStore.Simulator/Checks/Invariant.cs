@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using KvStore.Core;
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
 using KvStore.Simulator.Clients;
 using KvStore.Simulator.Cluster;
@@ -106,6 +107,11 @@ internal abstract class Invariant(RunView view)
 
     /// <summary>A replica has given up what it had, to join anew.</summary>
     public virtual void OnRebuildBegun(Machine machine)
+    {
+    }
+
+    /// <summary>A replica has begun to drop its writes beyond a boundary.</summary>
+    public virtual void OnTruncating(Machine machine, TruncationItem truncation)
     {
     }
 

@@ -34,6 +34,7 @@ internal sealed class RunView(
         .. plan.GroupNames.Select(group => new RunView(plan, cluster, history, queue, random, coverage)
         {
             Group = group, Ledger = Ledger, Values = Values, Elements = Elements, Origins = Origins,
+            Boundaries = Boundaries,
         }),
     ];
 
@@ -85,6 +86,8 @@ internal sealed class RunView(
 
     /// <summary>Every unique element of a collection.</summary>
     public ElementLedger Elements { get; private init; } = new(history);
+
+    public BoundaryLedger Boundaries { get; private init; } = new(cluster);
 
     /// <summary>Of the whole cluster's view.</summary>
     public ForkWatch Forks => field ??= new(this);

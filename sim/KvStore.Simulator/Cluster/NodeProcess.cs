@@ -4,6 +4,7 @@ using KvStore.Actors.Remoting;
 using KvStore.Core;
 using KvStore.Core.Log;
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage.Cold;
 using KvStore.Node;
@@ -37,6 +38,7 @@ internal sealed class NodeProcess
     private ActorCell? _cell;
     private IActorRef? _lateEvents;
     private long _rebuilds;
+    private TruncationItem? _truncation;
     private long _orphanedWaiters;
     private bool _isRecovered;
     private bool _isComplete;
@@ -245,6 +247,14 @@ internal sealed class NodeProcess
         var before = _rebuilds;
         _rebuilds = Replica?.Status.Counters.Rebuilds ?? before;
         return _rebuilds > before;
+    }
+
+    /// <summary>The truncation that it has begun since the last call; null for none.</summary>
+    public TruncationItem? TakeNewTruncation()
+    {
+        var before = _truncation;
+        _truncation = Replica is { } replica ? NodeInspection.StageOf(replica).Truncation : null;
+        return _truncation?.Origin == before?.Origin ? null : _truncation;
     }
 
     /// <summary>True once for each database that it founds. A generation is named after its founder.</summary>

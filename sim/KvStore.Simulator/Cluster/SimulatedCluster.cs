@@ -1,6 +1,7 @@
 using System.Globalization;
 using KvStore.Actors.Remoting;
 using KvStore.Core;
+using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
 using KvStore.Engine.Seam;
 using KvStore.Node;
@@ -62,6 +63,9 @@ internal sealed class SimulatedCluster
 
     /// <summary>Called when a replica has given up what it had, to join anew.</summary>
     public Action<Machine> RebuildBegun { get; set; } = static _ => { };
+
+    /// <summary>Called when a replica has begun to drop its writes beyond a boundary.</summary>
+    public Action<Machine, TruncationItem> Truncating { get; set; } = static (_, _) => { };
 
     /// <summary>Called when a replica has founded a database on what it had.</summary>
     public Action<Machine> Founded { get; set; } = static _ => { };
@@ -217,6 +221,8 @@ internal sealed class SimulatedCluster
                 WaitersOrphanedAt.Add(_queue.Now);
             if (machine.Process.HasJustRecovered())
                 Recovered(machine);
+            if (machine.Process.TakeNewTruncation() is { } truncation)
+                Truncating(machine, truncation);
             if (machine.Process.HasBegunRebuild())
                 RebuildBegun(machine);
             if (machine.Process.HasJustFounded())

@@ -47,7 +47,8 @@ internal sealed class TriggeredFaults(
     }
 
     private static bool IsLoading(Replica replica) =>
-        !replica.Persistence.IsRecovering && NodeInspection.StageOf(replica).Source is not null;
+        !replica.Persistence.IsRecovering && NodeInspection.StageOf(replica) is
+            { Source: not null } or { Truncation: not null };
 
     private void Fire(Fault fault, Machine recovering)
     {

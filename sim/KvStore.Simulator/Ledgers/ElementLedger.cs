@@ -60,6 +60,12 @@ internal sealed class ElementLedger(ClientHistory history)
     /// <summary>The placement that an element's push made; null if there is none.</summary>
     public Placement? First(long element) => _first.GetValueOrDefault(element);
 
+    public void Forget(long element)
+    {
+        _first.Remove(element);
+        _last.Remove(element);
+    }
+
     public void Add(Placement placement)
     {
         _first.TryAdd(placement.Element, placement);

@@ -6,7 +6,7 @@ internal enum RecoveryState
     /// <summary>It claims the leadership, and runs no command yet.</summary>
     Takeover,
 
-    /// <summary>It has a part of a donor's keyspace.</summary>
+    /// <summary>It has a part of a donor's keyspace, or repairs the keys of writes that it drops.</summary>
     Load,
 
     /// <summary>It has loaded, and has yet to merge the writes that only it had.</summary>

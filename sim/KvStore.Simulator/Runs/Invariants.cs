@@ -37,7 +37,8 @@ namespace KvStore.Simulator.Runs;
 // 11. A session token is honoured on every node.
 // 12. A rebuilding replica's values are in a durable backup, unless its disk is replaced or damaged.
 // 13. A request to another node runs at most once, and at levels one and leader never after it was given up. Under
-//     faults, a plain write at the default levels may run again, but not after its reply. A request to the leader runs
+//     faults, a plain write at the default levels may run again, but not after its reply. With --copies, so may a
+//     write that its lost leader has run beyond its boundary. A request to the leader runs
 //     after its client's earlier writes and before its later reads.
 // 14. A node that is cut off answers within 3 s. If the leader's failure is the only fault, every node does. With
 //     groups, each command for another group may add 6 s, and nothing is promised during a move. Above leader, a node
@@ -142,6 +143,8 @@ internal sealed class Invariants
         view.Cluster.Accepted = TakeDown;
         view.Cluster.Recovered = machine => Each(machine, i => i.OnRecovered(machine));
         view.Cluster.RebuildBegun = machine => Each(machine, i => i.OnRebuildBegun(machine));
+        view.Cluster.Truncating = (_, truncation) => view.Boundaries.OnTruncating(truncation);
+        view.Cluster.Truncating += (machine, truncation) => Each(machine, i => i.OnTruncating(machine, truncation));
         view.Cluster.Founded = machine => Each(machine, i => i.OnFounded(machine));
         view.Cluster.CommitsChanged = machine => Each(machine, i => i.OnCommitsChanged(machine));
         view.Cluster.Operator.Kept = machine => Each(machine, i => i.OnKept(machine));

@@ -83,7 +83,8 @@ public sealed partial class Replica : IDisposable
         var rebuild = new Rebuild(_context, _peers, _contents, Quorum.Tail, _stream, _collector, Definitions);
         Returns = new(_context, _peers, _contents, _stream, Data.Writes, Cold, rebuild);
         var recovery = new ReplicaRecovery(
-            _context, _peers.Registrations, Definitions, _contents, _stream, Groups.Store, Quorum, Returns);
+            _context, _peers.Registrations, Definitions, _contents, _stream, Groups.Store, Quorum, _repairs.Truncation,
+            Returns);
         _life = new(
             _context, Definitions, _peers, _stream, _collector, _repairs, Quorum, _status, Groups, Returns, recovery);
         var relay = new StatusRelay(_context, _peers.Registrations, _peers, Leadership.Connectivity);

@@ -18,7 +18,7 @@ public enum ChangeKind : byte
     /// <summary>All entries and the flush version are removed, because the replica loads another's.</summary>
     Discarded,
 
-    /// <summary>Corrupt records were removed. Their keys are unknown, so any entry may be gone.</summary>
+    /// <summary>Corrupt records, or writes beyond a boundary, were removed. Any entry may be gone.</summary>
     Damaged,
 }
 

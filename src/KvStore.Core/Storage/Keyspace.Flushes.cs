@@ -51,6 +51,9 @@ public sealed unsafe partial class Keyspace
         _newest = VersionStamp.None;
     }
 
+    /// <summary>Lets entries of any version in again. Those that the flush has removed do not come back.</summary>
+    internal void ForgetFlush() => FlushVersion = VersionStamp.None;
+
     /// <summary>Undoes a flush, and every write since.</summary>
     internal void PutBack(Flushed contents)
     {

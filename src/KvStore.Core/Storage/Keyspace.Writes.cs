@@ -110,6 +110,16 @@ public sealed unsafe partial class Keyspace
         return rule.Exists ? (rule.DeadlineMs, setBy) : null;
     }
 
+    /// <summary>Takes an entry out without a tombstone. What it has replaced or covered does not come back.</summary>
+    internal void Remove(ReadOnlySpan<byte> name)
+    {
+        var place = Find(name, out var partition);
+        partition.Remove(ref place);
+        // It may have been the expiry entry that decides which expired values are missing.
+        if (Find(OwnerOf(name), out _) is var key && key.Key != null)
+            partition.Expirer.ReviewKey(key, _nowMs);
+    }
+
     internal PackedBuilder CreateBuilder() => new(_codec);
 
     /// <summary>Whether a key has no entry of any kind, and nobody needs to see its members one by one.</summary>

@@ -20,6 +20,10 @@ internal sealed class CutReader(long momentMs, bool isBeforeFlush, Action<ReadOn
     private const int BlockBytes = 1 << 20;
 
     private readonly ArrayBufferWriter<byte> _block = new();
+
+    // The truncations before the cut. Their writes are left out from the start, which brings back what they replaced.
+    private readonly Dictionary<IncarnationId, TruncationItem> _truncations = [];
+    private Dictionary<IncarnationId, TruncationItem> _leftOut = [];
     private LoggedState _state = new();
     private bool _isEmitting;
 
@@ -39,7 +43,15 @@ internal sealed class CutReader(long momentMs, bool isBeforeFlush, Action<ReadOn
 
     private async Task<bool> ReadAsync(ReplayBase from, LogCut cut)
     {
+        _truncations.Clear();
+        var isRead = await ReplayAsync(from, cut);
+        return isRead && (_truncations.Count == 0 || await ReplayAsync(from, cut));
+    }
+
+    private async Task<bool> ReplayAsync(ReplayBase from, LogCut cut)
+    {
         Discard();
+        _leftOut = new(_truncations);
         _state = new() { UndoneFlushMs = isBeforeFlush ? momentMs : null };
         await cut.Log.ReadSnapshotAsync(from, item =>
         {
@@ -80,6 +92,12 @@ internal sealed class CutReader(long momentMs, bool isBeforeFlush, Action<ReadOn
             case FlushVersionItem { Version.Clock: > 0 } flush:
                 Add(new(RecordKind.Flush, flush.Version, VersionStamp.None, 0, [], []), mayBeCollected: false);
                 break;
+            case TruncationItem step:
+                _truncations[step.Origin] = step;
+                // A peer that had those writes after all may send them again.
+                if (step.IsLast)
+                    _leftOut.Remove(step.Origin);
+                break;
             case RebuildItem:
                 Discard();
                 break;
@@ -90,6 +108,9 @@ internal sealed class CutReader(long momentMs, bool isBeforeFlush, Action<ReadOn
     {
         if (record.Kind == RecordKind.Receipt || !_state.IsPossible(record.WrittenClock)
             || PatchBases.IsAlias(record.Key))
+            return;
+        if (_leftOut.TryGetValue(record.Version.Incarnation, out var truncation)
+            && truncation.Drops(record.Version.Incarnation, record.WrittenClock))
             return;
         if (FirstFormat.IsUnconverted(record.Key))
             record = FirstFormat.Convert(record);

@@ -15,6 +15,7 @@ internal sealed class LoggedState : ItemReplay
     private readonly Dictionary<IncarnationId, OriginProgress> _origins = [];
     private long _markerMs;
     private bool _wasDropped;
+    private bool _isTruncating;
 
     /// <summary>The time of a flush that is left out, along with its drop of the indexes.</summary>
     public long? UndoneFlushMs { get; init; }
@@ -23,7 +24,7 @@ internal sealed class LoggedState : ItemReplay
     public bool IsLoaded { get; private set; }
 
     /// <summary>False during a gap or a sync session, which brings a transaction entry by entry.</summary>
-    public bool HasOnlyWholeTransactions => IsLoaded && _origins.Values.All(
+    public bool HasOnlyWholeTransactions => IsLoaded && !_isTruncating && _origins.Values.All(
         origin => origin.IsClosed || (!origin.HasGap && origin.SeenBeyond <= CollectedClock));
 
     /// <summary>Tombstones up to this clock may have been collected.</summary>
@@ -70,6 +71,12 @@ internal sealed class LoggedState : ItemReplay
                 // What was deleted stays deleted until the contents are discarded.
                 (IsLoaded, CollectedClock) = (false, item is RebuildItem ? 0 : CollectedClock);
                 _origins.Clear();
+                _isTruncating = false;
+                break;
+            case TruncationItem step:
+                _isTruncating = !step.IsLast;
+                if (step.IsLast)
+                    Of(step.Origin).Truncate(step.End);
                 break;
             case SlotMapItem map:
                 Map = map.Map;

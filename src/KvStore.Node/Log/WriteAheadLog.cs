@@ -248,7 +248,7 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
         Markers.Append(writer, item);
         if (item is RebuildItem)
             Rebuilds++;
-        if (item is MutationsItem or EntriesItem or FlushVersionItem or RebuildItem)
+        if (item is MutationsItem or EntriesItem or FlushVersionItem or RebuildItem or TruncationItem)
             _dataItems = writer.ItemsAppended;
         if (item is not TailItem && (item as MutationsItem)?.Message.Origin != replica.Quorum.Sequencer.Origin)
             _uncommittedItems = writer.ItemsAppended;

@@ -54,8 +54,11 @@ public sealed record NodeStatus
     /// <summary>Whether replies wait for a copy on a second node.</summary>
     public CopyState Copies { get; init; }
 
+    /// <summary>True if no other replica of its group could store a copy.</summary>
+    public bool IsOnlyReplica { get; init; }
+
     /// <summary>True if <c>wait-for-copy</c> is on, and the node replies without a copy all the same.</summary>
-    public bool IsReplyingAlone => !IsLoading && Copies is CopyState.Alone or CopyState.Pending;
+    public bool IsReplyingAlone => !IsLoading && !IsOnlyReplica && Copies is CopyState.Alone or CopyState.Pending;
 
     /// <summary>The commands.</summary>
     public required ExecutorFigures Commands { get; init; }

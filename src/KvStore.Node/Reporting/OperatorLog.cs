@@ -42,6 +42,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
     private bool _wasReady;
     private long _rebuilds;
     private long _lost;
+    private long _truncated;
     private bool _wasTransferring;
     private long _diverged;
     private long _mismatches;
@@ -222,6 +223,13 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
                 FateOfData());
             (_rebuilds, _lost) = (replica.Status.Counters.Rebuilds, replica.Status.Counters.Lost);
         }
+        if (replica.Status.Counters.Truncated > _truncated)
+        {
+            log.Warning(
+                "dropping its last {0} mutations as the leader, which no client was told of; a peer repairs their keys",
+                replica.Status.Counters.Truncated - _truncated);
+            _truncated = replica.Status.Counters.Truncated;
+        }
         _wasReady = replica.Ready;
         if (replica.Status.Counters.Diverged > _diverged)
         {
@@ -257,7 +265,6 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
 
     private string FateOfData() => (replica.Returns.KnowsUnreplicated, replica.Persistence.IsDurable) switch
     {
-        _ when replica.Administration.RebuildCause == DiscardCause.Uncopied => "the peers have all else",
         (true, _) => "writes that only it has, if any, are kept, and then merged or set aside",
         _ when replica.Persistence.NeedsDonor => "its damaged files are kept",
         (false, true) => "its keys, if it has any, are set aside in a backup first",

@@ -43,6 +43,7 @@ internal sealed class StatusReporter(
             IsLoading = views.Server.Loading,
             WriteRefusal = views.Server.WriteRefusal ?? replica.Data.Writes.Disk.Own.Refusal,
             Copies = replica.CopyWait.State,
+            IsOnlyReplica = !replica.CopyWait.HasWitnesses,
             MissingReplicas = commands.ReplicaMinimum.Missing,
             Commands = commands.Statistics.Figures(),
             Search = commands.SearchFigures,

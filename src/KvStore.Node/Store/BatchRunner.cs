@@ -241,6 +241,8 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
         var isLogFull = log.AnswersReads;
         var flushed = isLogFull ? shard.Replica.Data.FlushVersion : default;
         var lastChange = links.LastChange;
+        if (_copies.IsPromiseOutdated && shard.Replica.Ready && !StatusCommands.AreAll(batch.Commands))
+            _copies.RenewPromise();
         var status = held ?? _dispatcher.Run(batch.Commands, batch.Session);
         if (links.LastChange != lastChange)
             batch.Session.Announcement = links.AwaitPeers();

@@ -1,5 +1,6 @@
 using KvStore.Core;
 using KvStore.Core.Binary;
+using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Protocol.Peer;
@@ -59,7 +60,8 @@ internal static class StatusFormats
             + ((status.Member.Length + status.Name.Length + status.Gateway.Length) * Utf8BytesOfChar)
             + ((status.Applied.Count + status.Synced.Count + status.Collected.Count)
                 * ReplicationFields.VectorEntryBytes)
-            + ((status.Open.Count + status.Unheard.Count) * sizeof(ulong));
+            + ((status.Open.Count + status.Unheard.Count) * sizeof(ulong))
+            + status.Boundaries.Sum(static b => BoundariesItem.BoundaryBytes + (b.Witnesses.Count * sizeof(ulong)));
 
     private static void Write(ByteWriter to, RelayedStatus relayed)
     {
@@ -100,6 +102,8 @@ internal static class StatusFormats
         to.Incarnations(status.Unheard);
         to.Int64(status.MapEpoch);
         to.Bound(status.FinalExpiry);
+        if (status.Boundaries.Count > 0)
+            BoundariesItem.WriteFields(to, status.Boundaries);
     }
 
     private static ReplicaStatus ReadStatus(ref ByteReader from) =>
@@ -126,6 +130,7 @@ internal static class StatusFormats
             Unheard = from.Incarnations(),
             MapEpoch = from.Number(),
             FinalExpiry = from.Bound(),
+            Boundaries = from.IsEmpty ? [] : BoundariesItem.ReadFields(ref from),
         };
 
     private static void Write(ByteWriter to, ForgetVote vote)

@@ -72,7 +72,7 @@ public sealed partial class CommandDispatcher
     /// <summary>Runs commands on other nodes, and theirs on this one.</summary>
     public RemoteExecution Remote { get; }
 
-    /// <summary>True while keys have changed whose waiters <see cref="ServeWaiters"/> has not run yet.</summary>
+    /// <summary>True while keys have changed whose waiters <see cref="ServeWaiters()"/> has not run yet.</summary>
     public bool HasReadyWaiters => _waiters.HasReady;
 
     /// <summary>
@@ -126,13 +126,19 @@ public sealed partial class CommandDispatcher
 
         session.Command.Turn = turn?.Credit;
         BeforeRun(batch, session);
+        var receipts = ReceiptsOf(session);
+        receipts?.BeginRun();
         var status = RunAndRecover(batch, session);
+        receipts?.EndRun();
         _batchLimits.OnRun(session);
         (batch.Output.Claim as ReplyClaim)?.OnRun();
         turn?.EndTurn();
         AfterRun(batch, session, status);
         return status;
     }
+
+    // A batch that runs within a long script writes nothing, and the script's own request is still running.
+    private IReceiptWriter? ReceiptsOf(ClientSession session) => IsInScript ? null : session.Remote?.Receipts;
 
     private static bool MustClose(CommandBatch batch, ClientSession session)
     {
@@ -218,7 +224,7 @@ public sealed partial class CommandDispatcher
     {
         var session = context.Session;
         var hasCommandState = session.Command.IsResumed || session.Command.Turn is not null;
-        var counted = CountOf(session);
+        var (counted, receipts) = (CountOf(session), ReceiptsOf(session));
         var state = ReadState(batch, session);
         while (batch.Next < batch.Count)
         {
@@ -248,8 +254,9 @@ public sealed partial class CommandDispatcher
                 return Suspend(batch, ref context);
             if (session.Batch.RepeatedWrites is { } repeated && repeated.Remove(batch.Next - 1))
                 PipelineErrors.KeepDoubt(batch);
+            receipts?.EndCommand();
             if (_waiters.HasReady && !IsInScript)
-                _waiters.Serve();
+                ServeWaiters(receipts);
             if (request.IsText)
                 TypingHints.AppendTo(batch.Reply, context.Arguments);
             if (hasCommandState)
@@ -263,6 +270,14 @@ public sealed partial class CommandDispatcher
                 return Close(batch);
         }
         return BatchStatus.Done;
+    }
+
+    // Their writes are no part of the request, and may have receipts of their own.
+    private void ServeWaiters(IReceiptWriter? receipts)
+    {
+        receipts?.EndRun();
+        _waiters.Serve();
+        receipts?.BeginRun();
     }
 
     private NodeState ReadState(CommandBatch batch, ClientSession session)

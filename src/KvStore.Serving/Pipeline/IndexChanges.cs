@@ -16,6 +16,9 @@ internal static class IndexChanges
         var before = definitions.Current;
         if (definitions.PutIndexes(changes) is { } error)
             return error;
+        // A round adds the changes of each request to its entry.
+        if (!context.Replica.Scope.IsDrafting)
+            context.Replica.Writes.Receipts.AddIndexChanges(before);
         var undo = new List<(string, string)>();
         foreach (var (name, _) in changes)
             undo.Add((name, before.FindIndex(name)));

@@ -30,6 +30,22 @@ internal interface ICaller
     bool HasAnswered(long probe);
 }
 
+/// <summary>Is told how a forwarded request runs, so that its receipts go with its writes.</summary>
+internal interface IReceiptWriter
+{
+    /// <summary>Its batch or its waiter begins to run. One of the two ends must follow before any other runs.</summary>
+    void BeginRun();
+
+    /// <summary>A command has its reply.</summary>
+    void EndCommand();
+
+    void EndRun();
+
+    /// <summary>Its waiter has run.</summary>
+    /// <param name="reply">Empty if it goes on waiting.</param>
+    void EndServing(ReadOnlySpan<byte> reply);
+}
+
 /// <summary>The link of a session that runs commands for a connection of another node, the caller.</summary>
 internal interface IRemoteSession
 {
@@ -68,6 +84,9 @@ internal interface IRemoteSession
 
     /// <summary>Set if its blocking command has waited at a leader which was lost.</summary>
     Doubt? Doubt { get; set; }
+
+    /// <summary>Null unless its request needs receipts outside a round.</summary>
+    IReceiptWriter? Receipts { get; }
 
     /// <summary>Set during a request whose caller has monitors.</summary>
     ScriptTrace? Trace { get; set; }

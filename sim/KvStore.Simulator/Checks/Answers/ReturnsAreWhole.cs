@@ -51,7 +51,7 @@ internal sealed class ReturnsAreWhole(RunView view) : Invariant(view)
             return;
         if (_returns.Remove(machine))
             Excuse(Interrupted);
-        if (replica.Returns.KnowsUnreplicated && replica.Administration.RebuildCause != DiscardCause.Uncopied)
+        if (replica.Returns.KnowsUnreplicated)
             _returns[machine] = Begin(machine, replica);
     }
 
@@ -193,8 +193,7 @@ internal sealed class ReturnsAreWhole(RunView view) : Invariant(view)
         var owed = shown.Concat(stored.Values.Where(static w => w is { Kind: RecordKind.Deleted, ExpiresAtMs: 0 }))
             .Where(w => !w.IsCommitted && !IsDeadline(w) && w.Number > theirs[w.Origin].Number).ToList();
         // CopiesSurviveALoss checks that no client has seen these.
-        if (replica.Returns.Uncopied is { Discarded: > 0, Origin: var discarded })
-            owed.RemoveAll(w => w.Origin == discarded);
+        owed.RemoveAll(View.Boundaries.IsDropped);
         var (values, versions) = (new DiscardedEntries(replica), owed.Select(static w => w.Version).ToHashSet());
         values.Replicated(version => !versions.Contains(version));
         var held = replica.Returns.Held.Last!;

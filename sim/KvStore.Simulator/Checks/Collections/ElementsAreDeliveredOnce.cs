@@ -41,9 +41,13 @@ internal sealed class ElementsAreDeliveredOnce(RunView view) : Invariant(view)
         if (ElementLedger.PlacementOf(written, View.Now) is not { } placement)
             return;
         var pusher = CheckPushed(placement.Key, placement.Element, written);
+        // The successor runs the request, since it has gone on without the first run.
+        if (pusher.Reply is null && View.Elements.First(placement.Element) is { } first
+            && View.Boundaries.IsBeyond(first.Written))
+            View.Elements.Forget(placement.Element);
         if (!CollectionCommands.IsMoved(placement.Key) && View.Elements.Last.ContainsKey(placement.Element))
             Fail($"a push ran twice: {pusher}");
-        if (earlier is not null)
+        if (earlier is not null && !View.Boundaries.IsBeyond(earlier.Written))
             Fail($"two elements have one name: {earlier.Written} and {written}");
         View.Elements.Add(placement);
     }

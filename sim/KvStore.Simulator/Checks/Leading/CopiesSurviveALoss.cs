@@ -1,5 +1,6 @@
 using KvStore.Core;
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.LogItems;
 using KvStore.Simulator.Clients;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Ledgers;
@@ -32,16 +33,12 @@ internal sealed class CopiesSurviveALoss(RunView view) : Invariant(view)
             _lost.TryAdd(leader.Incarnation, null);
     }
 
-    public override void OnRebuildBegun(Machine machine)
+    public override void OnTruncating(Machine machine, TruncationItem truncation)
     {
-        if (machine.Process!.Replica!.Returns.Uncopied is not { Discarded: > 0, Origin: var origin })
-            return;
         Checked();
         View.Coverage.Hit("uncopied writes were discarded");
-        var others = View.Machines.Where(other => other != machine).Select(static m => m.Process?.LastReplica);
-        var kept = others.OfType<Replica>().Max(replica => NumberAt(replica, origin));
-        if (_shown.TryGetValue(origin, out var shown) && shown.Written.Number > kept)
-            Fail($"{machine} has discarded {shown.Written}, after {shown.By}");
+        if (_shown.TryGetValue(truncation.Origin, out var shown) && shown.Written.Number > truncation.End.Number)
+            Fail($"{machine} drops {shown.Written}, after {shown.By}");
     }
 
     public override void OnReturned(ClientOperation operation)

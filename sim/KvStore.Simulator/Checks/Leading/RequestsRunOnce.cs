@@ -8,6 +8,7 @@ namespace KvStore.Simulator.Checks.Leading;
 /// No forwarded or routed request runs twice, on one node or on two. Clients send each value once, so no value has a
 /// piece twice, and only one mutation may end with it. A command that changes a deadline may write it again.
 /// Under faults, a plain write that only prefers the leader may run again, but never after its client has the reply.
+/// So may any write whose first run is beyond the boundary of a lost leader.
 /// <see cref="Collections.ElementsAreDeliveredOnce"/> checks pushes.
 /// </summary>
 internal sealed class RequestsRunOnce(RunView view) : Invariant(view)
@@ -47,6 +48,8 @@ internal sealed class RequestsRunOnce(RunView view) : Invariant(view)
             return;
         if (_renewals.Any(renewal => renewal.Arguments[1] == Covering.KeyOf(written.Key)))
             Omit("writes that a renewal may have repeated");
+        else if (writer.Reply is null && View.Boundaries.IsBeyond(first))
+            View.Values.Replace(number, written);
         else if (MayRunAgain(writer))
             View.Values.AddRepeat(number, written);
         else

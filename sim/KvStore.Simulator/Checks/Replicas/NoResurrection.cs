@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.LogItems;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Ledgers;
 
@@ -52,6 +53,8 @@ internal sealed class NoResurrection(RunView view) : Invariant(view)
 
     public override void OnRebuildBegun(Machine machine) => _memories.Remove(machine.Process!);
 
+    public override void OnTruncating(Machine machine, TruncationItem truncation) => _memories.Remove(machine.Process!);
+
     public override void OnEnding(Machine machine)
     {
         LookAtAll(machine);
@@ -72,10 +75,10 @@ internal sealed class NoResurrection(RunView view) : Invariant(view)
             Look(machine, memory, key);
     }
 
-    // A keyspace that is not complete yet may be begun again.
+    // A keyspace that is not complete yet may be begun again, and dropped writes give way to older ones.
     private Memory? MemoryOf(Machine machine)
     {
-        if (!machine.Process!.Replica!.Status.IsComplete)
+        if (NodeInspection.StageOf(machine.Process!.Replica!) is not { IsComplete: true, Truncation: null })
         {
             _memories.Remove(machine.Process);
             return null;

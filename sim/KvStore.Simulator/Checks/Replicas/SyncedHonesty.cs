@@ -1,4 +1,5 @@
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
 using KvStore.Node.Disk;
 using KvStore.Simulator.Cluster;
@@ -26,6 +27,13 @@ internal sealed class SyncedHonesty(RunView view) : Invariant(view)
     // It holds another's data from then on, and has said so.
     public override void OnRebuildBegun(Machine machine) =>
         machine.ReportedSynced = machine.ReportedEarlier = VersionVector.Empty;
+
+    // No peer has those writes, so none relies on that report.
+    public override void OnTruncating(Machine machine, TruncationItem truncation)
+    {
+        machine.ReportedSynced = UpTo(truncation, machine.ReportedSynced);
+        machine.ReportedEarlier = UpTo(truncation, machine.ReportedEarlier);
+    }
 
     public override void OnRecovered(Machine machine)
     {
@@ -77,6 +85,11 @@ internal sealed class SyncedHonesty(RunView view) : Invariant(view)
             machine.ReportedEarlier = machine.ReportedSynced;
         machine.ReportedSynced = synced;
     }
+
+    private static VersionVector UpTo(TruncationItem truncation, VersionVector reported) => new(reported.Select(entry =>
+        entry.Key == truncation.Origin && entry.Value.Number > truncation.End.Number
+            ? new(entry.Key, truncation.End)
+            : entry));
 
     private static bool Covers(VersionVector held, VersionVector reported) =>
         reported.All(

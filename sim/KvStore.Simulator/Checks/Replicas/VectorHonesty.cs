@@ -1,5 +1,6 @@
 using KvStore.Core;
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Ledgers;
@@ -19,6 +20,8 @@ internal sealed class VectorHonesty(RunView view) : Invariant(view)
 
     public override void AtCheckpoint(Machine machine)
     {
+        if (ClaimsNothing(machine.Process!.Replica!))
+            return;
         var looked = LookedAt(machine.Process!);
         foreach (var (origin, mark) in machine.Process!.Replica!.Status.Vector())
             looked[origin] = Look(machine, origin, looked.GetValueOrDefault(origin), mark.Number);
@@ -29,6 +32,8 @@ internal sealed class VectorHonesty(RunView view) : Invariant(view)
     public override void OnLeft(string what, Machine machine, Replica left) => LookAtAll(what, left);
 
     public override void OnRebuildBegun(Machine machine) => _looked.Remove(machine.Process!);
+
+    public override void OnTruncating(Machine machine, TruncationItem truncation) => _looked.Remove(machine.Process!);
 
     public override void OnEnding(Machine machine)
     {
@@ -42,6 +47,9 @@ internal sealed class VectorHonesty(RunView view) : Invariant(view)
             LookAtAll(machine.ToString(), machine.Process!.Replica!);
     }
 
+    // It neither serves nor donates until a peer has repaired its keys, and all of it is looked at again then.
+    private static bool ClaimsNothing(Replica replica) => NodeInspection.StageOf(replica).Truncation is not null;
+
     private Dictionary<IncarnationId, long> LookedAt(NodeProcess process)
     {
         if (!_looked.TryGetValue(process, out var looked))
@@ -52,6 +60,8 @@ internal sealed class VectorHonesty(RunView view) : Invariant(view)
     // A replica that holds the newest that is covered of a key, or something newer, holds of it all that is covered.
     private void LookAtAll(string who, Replica replica)
     {
+        if (ClaimsNothing(replica))
+            return;
         var newest = new Written?[View.Keys.All.Count];
         foreach (var (origin, mark) in replica.Status.Vector())
         {

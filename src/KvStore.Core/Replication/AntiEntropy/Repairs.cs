@@ -14,13 +14,16 @@ internal sealed class Repairs
     public Repairs(ReplicaContext context, Peers peers, Contents contents, MutationStream stream)
     {
         _donor = new(context, peers.Registrations, peers, contents, stream.Origins, stream);
-        Receiver = new(context, peers, contents, stream, new(context, contents, stream));
+        Truncation = new(context, contents, stream.Origins);
+        Receiver = new(context, peers, contents, stream, new(context, contents, stream), Truncation);
         Scheduler = new(context, peers.Registrations, peers, contents, stream.Origins, Receiver);
     }
 
     public SyncReceiver Receiver { get; }
 
     public SyncScheduler Scheduler { get; }
+
+    public Truncation Truncation { get; }
 
     /// <summary>Takes in a message of anti-entropy, and returns the session that it completes, if any.</summary>
     /// <exception cref="ArgumentException">It is none.</exception>

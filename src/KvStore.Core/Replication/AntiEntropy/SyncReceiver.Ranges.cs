@@ -214,6 +214,7 @@ internal sealed partial class SyncReceiver
         }
         var done = range.Repair?.Slots ?? range.Left;
         suspects.Complete(range, collectedClock);
+        truncation.Sweep(range.Last, done);
         // What still differs is newer here, or was written meanwhile.
         if (!session.HasMore)
             session.HasMore = Differing(range.Last, range.Digests.Span, done).Count > 0;
@@ -245,9 +246,9 @@ internal sealed partial class SyncReceiver
         if (theirs.Member.IsEmpty
             ? contents.Keyspace.TryFind(partition, theirs.Hash, out var mine)
             : contents.Keyspace.TryGet(theirs.Member, out mine))
-            return mine.Version < theirs.Version
+            return mine.Version < theirs.Version || truncation.Drops(mine)
                 || (mine.Version == theirs.Version && (uint)ContentHash.OfEntry(mine) != theirs.Content);
-        if (theirs.Version.Clock > context.Watermark.Clock)
+        if (theirs.Version.Clock > context.Watermark.Clock || truncation.IsRunning)
             return true;
         context.Counters.Refused++;
         return false;
@@ -256,6 +257,7 @@ internal sealed partial class SyncReceiver
     private void MergeFlushVersion(SyncSession session, VersionStamp flushVersion)
     {
         context.Clock.Observe(flushVersion.Clock);
+        truncation.UndoFlush();
         if (session.FlushVersion < flushVersion)
             session.FlushVersion = flushVersion;
         if (flushVersion <= contents.Keyspace.FlushVersion)
@@ -267,6 +269,8 @@ internal sealed partial class SyncReceiver
     private void MergeEntries(SyncSession session, SyncRange range, TransferChunk chunk, bool hasRoom)
     {
         var all = chunk.Records.Span;
+        if (hasRoom)
+            truncation.MakeWayFor(all);
         var records = new RecordsAhead(contents.Keyspace, all, chunk.Count, IncarnationId.None);
         // Those that changed something. They are a copy only where others lie between them.
         var changed = chunk.Records;

@@ -25,7 +25,7 @@ namespace KvStore.Core.Replication.AntiEntropy;
 // interrupted join resumes by comparing with any donor. A session pauses for kv.anti-entropy.pause between chunks,
 // unless a gap or a vote waits for it.
 //
-// Sessions also repair corrupt memory (SuspectRepair).
+// Sessions also repair corrupt memory (SuspectRepair), and undo the last writes of a lost leader (Truncation).
 
 /// <summary>
 /// The session in which this replica receives; there is at most one. Comparing keyspaces and receiving what differs is
@@ -37,7 +37,8 @@ internal sealed partial class SyncReceiver(
     Peers peers,
     Contents contents,
     MutationStream stream,
-    SuspectRepair suspects)
+    SuspectRepair suspects,
+    Truncation truncation)
 {
     /// <summary>A request that nothing answers is made this often before the session is given up.</summary>
     private const int MaxAttempts = 3;
@@ -69,7 +70,9 @@ internal sealed partial class SyncReceiver(
         if (context.Stage.HasStoppedLoading)
             return;
         donor.Sync.OnBegun();
-        var isWhole = !context.Stage.IsServing && contents.Keyspace.Count * WorthComparing <= donor.Entries;
+        // A truncation needs the lists of a comparison.
+        var mayBeWhole = !context.Stage.IsServing && !truncation.IsRunning;
+        var isWhole = mayBeWhole && contents.Keyspace.Count * WorthComparing <= donor.Entries;
         _session = new SyncSession(donor.Replica, ++_sessions, reason, isWhole, peers.Registry.Hash)
         {
             DonorVote = donor.Vote,
@@ -212,6 +215,7 @@ internal sealed partial class SyncReceiver(
         if (session.IsWhole)
             context.Counters.TransfersCompleted++;
         AdoptCollected();
+        truncation.OnCompleted(session);
         stream.Cover(session.Vector!, session.Donor);
         if (peers.Find(session.Donor) is not { } donor)
             return;
@@ -260,6 +264,12 @@ internal sealed partial class SyncReceiver(
     {
         if (registry != peers.Registry.Hash)
             return false;
+        // The donor is about to drop those writes, or to lift their boundary.
+        if (stream.Origins.Boundaries.AreCrossedBy(theirs))
+        {
+            GiveUp(session);
+            return false;
+        }
         if (context.Stage.IsComplete)
         {
             // One of the two has lost something, and finds it out by a status.

@@ -165,22 +165,7 @@ public sealed class Sequencer
     }
 
     /// <summary>The last committed entries whose receipts the backlog has without a gap, oldest first.</summary>
-    public List<Mutations> RecentEntries()
-    {
-        var (entries, origin, next) = (new List<Mutations>(), Origin, Committed + 1);
-        foreach (var entry in _stream.Backlog.NewestFirst((from, _) => from == origin)
-            .Concat(_stream.Backlog.Receipts.Where(entry => entry.Origin == origin))
-            .OrderByDescending(static entry => entry.First))
-        {
-            if (entry.Last + 1 != next)
-                continue;
-            entries.Add(entry);
-            next = entry.First;
-        }
-
-        entries.Reverse();
-        return entries;
-    }
+    public List<Mutations> RecentEntries() => _stream.Backlog.EndingAt(Origin, Committed);
 
     /// <summary>Names the voters that a level needs and those that have answered, for an error.</summary>
     public string DescribeVoters(ConsistencyLevel level)

@@ -105,6 +105,9 @@ internal sealed class ReplicaContext
     /// <summary>The view of the leadership that statuses report. Written by the election.</summary>
     public LeaderView Leader { get; set; }
 
+    /// <summary>The log's last promise to wait for copies; null for none. Written by <see cref="CopyWait"/>.</summary>
+    public CopyWaitItem? CopyPromise { get; set; }
+
     /// <summary>
     /// The epoch of the slot map that statuses report: it is on disk, and no write ignores its fence.
     /// </summary>

@@ -125,6 +125,9 @@ public sealed class ReplicaCounters
     /// <summary>Mutations accepted here that no peer had acknowledged when they were discarded.</summary>
     public long Lost { get; internal set; }
 
+    /// <summary>Its own mutations that were beyond a boundary, and so had to be dropped.</summary>
+    public long Truncated { get; internal set; }
+
     /// <summary>Overwrites that came to light outside of the numbered stream, and may have been conflicts.</summary>
     public long PossibleConflicts { get; internal set; }
 

@@ -77,6 +77,12 @@ internal sealed class ReplicaStage
     /// <summary>Null unless a repair is running. Another instance means that the merge must begin again.</summary>
     public PendingSalvage? Salvage { get; set; }
 
+    /// <summary>The writes that it must drop before it serves; null for none.</summary>
+    public TruncationItem? Truncation { get; private set; }
+
+    /// <summary>True once it has dropped some of them, and so may lack the entries that they replaced.</summary>
+    public bool IsPartlyTruncated { get; set; }
+
     private LifecycleState Recovered => State is Recovering(var then) ? then : State;
 
     private LifecycleState Progress => Recovered is SettingAside(var then) ? then : Recovered;
@@ -104,6 +110,17 @@ internal sealed class ReplicaStage
             LastCopy = LastCopy.InKeyspace;
         Advance(new Joining());
     }
+
+    /// <summary>It stops serving until it has dropped some writes.</summary>
+    public void BeginTruncation(TruncationItem truncation)
+    {
+        Require(IsComplete, "drop writes");
+        Truncation = truncation;
+        if (IsServing)
+            Advance(new CatchingUp());
+    }
+
+    public void EndTruncation() => (Truncation, IsPartlyTruncated) = (null, false);
 
     public void BeginSetAside()
     {
@@ -161,6 +178,7 @@ internal sealed class ReplicaStage
     {
         Require(Progress is CatchingUp, "begin to serve");
         Require(!HasUnmergedWrites, "serve before its held writes are merged");
+        Require(Truncation is null, "serve writes that it must drop");
         NeedsDonor = false;
         HasStoppedLoading = false;
         Advance(new Serving());
@@ -174,6 +192,8 @@ internal sealed class ReplicaStage
 
     private void Advance(LifecycleState progress)
     {
+        if (progress is Joining)
+            EndTruncation();
         if (progress is Joining && Salvage is { } salvage)
             Salvage = new(salvage.Origins);
         Enter(IsSettingAside ? new SettingAside(progress) : progress);

@@ -90,6 +90,9 @@ public sealed partial class PeerHealth
     /// <summary>True unless it is absent.</summary>
     public bool IsPresent => !_hasStopped && _contact.IsWithin(Times.TimeoutMs);
 
+    /// <summary>True if it has left the cluster or its port refuses connections, until it is heard again.</summary>
+    public bool HasStopped => _hasStopped;
+
     /// <summary>True if its last status is current. Unlike its state, this excuses no pause of either node.</summary>
     public bool IsHeard => !_hasStopped && StatusAgeMs < Times.TimeoutMs;
 

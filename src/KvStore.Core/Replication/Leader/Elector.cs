@@ -15,7 +15,7 @@ namespace KvStore.Core.Replication.Leader;
 //    the oldest of the healthiest eligible replicas. Also claim it if the candidate has not done so within the leader
 //    timeout. A leader claims it again after a pause.
 // 3. Step down for a claimant with more followers. So a returning node does not take the role back.
-// 4. Before the first command, wait until the peers follow, and apply what they had (Takeover).
+// 4. Before the first command, wait until the peers follow, and apply what they had (Takeover, Handover).
 // 5. Hand the role over when you become ineligible, or a follower has outranked you for the grace time (Succession).
 // 6. Ignore a lagging peer if a healthy majority does not follow it, and one of them reaches as many voters. A leader
 //    that lags itself ignores nobody, because it needs a successor.
@@ -49,6 +49,7 @@ internal sealed class Elector
     private readonly MedianTime _median;
     private readonly Candidates _candidates;
     private readonly Takeover _takeover;
+    private readonly Handover _handover;
     private readonly Succession _succession;
     private long _claims;
     private long _claimedAtMs = -1;
@@ -57,12 +58,13 @@ internal sealed class Elector
     private long _sinceMs;
 
     public Elector(
-        ReplicaContext context, Peers peers, Causality causality, SyncScheduler scheduler, Connectivity links)
+        ReplicaContext context, Peers peers, MutationStream stream, SyncScheduler scheduler, Connectivity links)
     {
         (_context, _peers, _scheduler, _links) = (context, peers, scheduler, links);
         _median = new(context, peers);
         _candidates = new(context, peers, links, _median);
-        _takeover = new(context, peers, causality, scheduler);
+        _takeover = new(context, peers, stream.Causality, scheduler);
+        _handover = new(context, peers, stream);
         Demand = new(context, peers);
         _succession = new(context, peers, links, _candidates, Demand);
     }
@@ -170,6 +172,9 @@ internal sealed class Elector
     /// <summary>Applies the rules to what is known now.</summary>
     public void Update()
     {
+        // It has become another incarnation, which has not claimed the role.
+        if (View.IsActive && !IsClaiming)
+            Await(IncarnationId.None);
         _median.Update(_candidates.Reached);
         var chosen = _candidates.ChosenByOthers();
         NoteReach(chosen);
@@ -284,15 +289,21 @@ internal sealed class Elector
     private void CatchUp()
     {
         var waitedMs = RunningMs - _sinceMs;
-        var isDone = _takeover.Advance([.. _candidates.Reached], waitedMs, out var ahead);
+        List<Peer> live = [.. _candidates.Reached];
+        var hasBoundaries = _handover.Advance(live);
+        var isDone = _takeover.Advance(live, waitedMs, out var ahead) && hasBoundaries;
         // Far behind, it would lose increments by starting and block commands by waiting.
         if (waitedMs >= _context.Times.PatienceMs && ahead.Find(_candidates.MayLead) is { } successor)
             Await(successor.Replica);
         else if (isDone)
-            Activate();
+            Activate(live);
     }
 
-    private void Follow(Peer claimant) => LookTo(claimant.Replica, claimant.Leader.Claim);
+    private void Follow(Peer claimant)
+    {
+        LookTo(claimant.Replica, claimant.Leader.Claim);
+        _handover.Answer(claimant);
+    }
 
     private void Await(IncarnationId candidate) => LookTo(candidate, claim: 0);
 
@@ -303,7 +314,11 @@ internal sealed class Elector
         Report(View with { Leader = Self, Claim = ++_claims, IsActive = false });
     }
 
-    private void Activate() => Report(View with { IsActive = true });
+    private void Activate(List<Peer> live)
+    {
+        _handover.Conclude(live);
+        Report(View with { IsActive = true });
+    }
 
     private void LookTo(IncarnationId leader, long claim)
     {
@@ -315,8 +330,6 @@ internal sealed class Elector
 
     private void Report(LeaderView view)
     {
-        if (view.Leader != View.Leader)
-            Followed?.LeftAtMs = _context.ElapsedMs;
         if (view != View)
             _context.Leader = view with { Sequence = View.Sequence + 1 };
     }

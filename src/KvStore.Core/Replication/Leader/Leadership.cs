@@ -19,7 +19,7 @@ public sealed class Leadership
     {
         (_context, _peers, _origins, Causality) = (context, peers, stream.Origins, stream.Causality);
         Connectivity = new(context, peers);
-        _election = new(context, peers, Causality, repairs.Scheduler, Connectivity);
+        _election = new(context, peers, stream, repairs.Scheduler, Connectivity);
         _recent = new(context, _origins, stream);
     }
 
@@ -123,6 +123,38 @@ public sealed class Leadership
 
     /// <summary>Whether a node of any group answers in time, and a majority of its voters follows it.</summary>
     public bool HasMajority(IncarnationId node) => Connectivity.HasMajority(node);
+
+    /// <summary>Grows whenever a boundary is proposed, recorded or lifted.</summary>
+    public long BoundaryChanges => _origins.Boundaries.Changes;
+
+    /// <summary>True while at least half of the replicas are in contact, and have no leader that answers.</summary>
+    public bool IsElecting
+    {
+        get
+        {
+            if (_election.OutOfReach is not null || _election.Followed is { Leader.IsActive: true, Health.Answers: true })
+                return false;
+            return _peers.Replicas.MeetsEveryMajority(1 + _peers.All.Count(_peers.IsLive));
+        }
+    }
+
+    /// <summary>The number up to which this replica has an origin's mutations.</summary>
+    public long AppliedOf(IncarnationId origin) => _origins.AppliedOf(origin);
+
+    /// <summary>Whether a successor has recorded where a leader's writes end.</summary>
+    public bool HasBoundary(IncarnationId leader) => _origins.Boundaries.IsRecorded(leader);
+
+    /// <summary>Whether this leader has all that a former one has written for links which have ended.</summary>
+    public bool HasAllWritesOf(IncarnationId leader)
+    {
+        if (leader == Self)
+            return true;
+        if (HasBoundary(leader))
+            return AppliedOf(leader) >= _origins.Boundaries.LimitOf(leader);
+        // One that follows this claim has stopped leading.
+        return _peers.Find(leader) is { Status: { } status } && status.Leader.Names(Self, _election.View.Claim)
+            && AppliedOf(leader) >= status.Applied[leader].Number;
+    }
 
     /// <summary>
     /// Whether a leader may have written a storage key after its mutation <paramref name="number"/>. Only a leader that

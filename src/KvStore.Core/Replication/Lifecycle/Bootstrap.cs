@@ -13,6 +13,7 @@ internal sealed class Bootstrap(
     Registrar registrar,
     LoadRollback rollback,
     Returns returns,
+    Deposition deposition,
     MutationStream stream,
     Groups groups)
 {
@@ -74,6 +75,8 @@ internal sealed class Bootstrap(
             LoadFrom(donor);
         else if (FindObstacleToServingFirst() is { } obstacle)
             AwaitMajority(obstacle);
+        else if (context.Stage.Truncation is not null)
+            RecoverFromInterruptedTruncation();
         else if (HasOnlyPart)
             RecoverFromInterruptedLoad();
         else if (IsFirstToServe())
@@ -83,7 +86,7 @@ internal sealed class Bootstrap(
     /// <summary>Marks the keyspace as complete, and serves it unless something else must happen first.</summary>
     public void BecomeReady()
     {
-        if (context.Stage is { IsServing: true } or { IsSettingAside: true })
+        if (context.Stage is { IsServing: true } or { IsSettingAside: true } or { Truncation: not null })
             return;
         if (!context.Stage.IsComplete)
             Complete();
@@ -95,7 +98,7 @@ internal sealed class Bootstrap(
             return;
         if (!groups.IsMapCurrent)
             return;
-        if (!KeepsUncopiedWrites())
+        if (deposition.AwaitsBoundary)
             return;
         if (returns.MergeSlice(groups.Map) is { } receipts)
             registrar.Announce(receipts);
@@ -141,21 +144,6 @@ internal sealed class Bootstrap(
         return _quorum.FindObstacle(status.Entries);
     }
 
-    // The values that they have replaced are gone, so dropping them takes a rebuild.
-    private bool KeepsUncopiedWrites()
-    {
-        var uncopied = returns.Uncopied;
-        var verdict = uncopied.JudgeRebuild(static rest => DiscardRule.Allows(new Finding.UncopiedTail(rest)));
-        if (verdict == UncopiedVerdict.Discard)
-        {
-            _target = null;
-            context.Counters.Lost += uncopied.Discarded;
-            registrar.TryRebuild(
-                new Finding.UncopiedTail(uncopied.Survivors), "its last writes were never acknowledged");
-        }
-        return verdict == UncopiedVerdict.Keep;
-    }
-
     private void LoadFrom(Peer donor)
     {
         rollback.Cancel();
@@ -169,7 +157,7 @@ internal sealed class Bootstrap(
         // Until the donor knows of this replica, it may collect tombstones without it.
         if (!peers.Registrations.IsAgreed(donor.Replica))
             return;
-        if (context.Stage.IsComplete)
+        if (context.Stage is { IsComplete: true, Truncation: null })
             CatchUp(donor);
         else
             receiver.Start(donor, SyncSessionReason.Loading);
@@ -213,6 +201,19 @@ internal sealed class Bootstrap(
             $"{NameLoad()} was interrupted after {entries} entries, and no node that it sees has the rest";
         if (rollback.Obstacle is { } obstacle)
             AwaitedMajority += $"; {obstacle}";
+        context.Founding.AskForConsent(isAsked: true);
+    }
+
+    private void RecoverFromInterruptedTruncation()
+    {
+        if (_donors.HasCompleteCandidate() || _donors.MayAnyMemberDonate())
+            return;
+        if (!context.Stage.IsPartlyTruncated || context.Founding.PartConsent == Consent.Given)
+        {
+            deposition.KeepWrites();
+            return;
+        }
+        AwaitedMajority = "it has begun to drop its unacknowledged writes, and no node that it sees can repair their keys";
         context.Founding.AskForConsent(isAsked: true);
     }
 

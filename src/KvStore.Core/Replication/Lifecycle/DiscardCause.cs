@@ -15,9 +15,6 @@ public enum DiscardCause
     /// <summary>It belongs to a separately founded database.</summary>
     OtherDatabase,
 
-    /// <summary>It has writes whose replies never left, and the peers have gone on without them.</summary>
-    Uncopied,
-
     /// <summary>It is a part of a load whose donor is gone.</summary>
     InterruptedLoad,
 }

@@ -29,7 +29,6 @@ public static class DiscardRule
         Finding.OtherDatabase { IsAccidental: true } or Finding.OtherDatabase { HasNoDonor: true } =>
             DiscardVerdict.Superseded,
         Finding.MissedDeletions(var survivors) => Judge(survivors),
-        Finding.UncopiedTail(var survivors) => Judge(survivors),
         Finding.Damage(var survivors, _) => Judge(survivors),
         Finding.InterruptedLoad => DiscardVerdict.RolledBack,
         _ => DiscardVerdict.Keep,
@@ -49,7 +48,7 @@ public static class DiscardRule
         // With held writes, the voters have forgotten it, and forgetting it here too would give up its vote. And a
         // reserved voter may have loaded from it and committed, which only a majority is sure to know.
         var forgetsItself = own is { IsRegistered: true, HoldsWrites: false, HasReservedVotes: false };
-        return new DiscardPlan.Rebuild(CauseOf(finding), RemainderOf(finding, own), forgetsItself);
+        return new DiscardPlan.Rebuild(CauseOf(finding), RemainderOf(own), forgetsItself);
     }
 
     private static DiscardVerdict Judge(Survivors survivors) => survivors switch
@@ -59,13 +58,13 @@ public static class DiscardRule
         _ => DiscardVerdict.Keep,
     };
 
-    private static Remainder RemainderOf(Finding finding, Holdings own) => (finding, own) switch
+    private static Remainder RemainderOf(Holdings own) => own switch
     {
-        (_, { Keyspace: KeyspaceState.Settled }) => Remainder.Nothing,
-        (Finding.UncopiedTail, _) or (_, { HoldsWrites: true }) => Remainder.HeldWrites,
+        { Keyspace: KeyspaceState.Settled } => Remainder.Nothing,
+        { HoldsWrites: true } => Remainder.HeldWrites,
         // An incomplete keyspace has no writes of its own.
-        (_, { IsForgottenByVote: true, Keyspace: not KeyspaceState.Complete }) => Remainder.HeldWrites,
-        (_, { CanBackUp: true }) => Remainder.Backup,
+        { IsForgottenByVote: true, Keyspace: not KeyspaceState.Complete } => Remainder.HeldWrites,
+        { CanBackUp: true } => Remainder.Backup,
         _ => Remainder.Nothing,
     };
 
@@ -75,7 +74,6 @@ public static class DiscardRule
         Finding.Overruled { IsFork: true } => DiscardCause.Forked,
         Finding.Overruled or Finding.MissedDeletions => DiscardCause.Outdated,
         Finding.OtherDatabase => DiscardCause.OtherDatabase,
-        Finding.UncopiedTail => DiscardCause.Uncopied,
         Finding.InterruptedLoad => DiscardCause.InterruptedLoad,
         _ => throw new ArgumentException("A damaged folder is repaired, not rebuilt.", nameof(finding)),
     };

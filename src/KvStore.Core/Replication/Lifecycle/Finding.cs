@@ -39,9 +39,6 @@ public abstract record Finding
         public bool HasNoDonor { get; init; }
     }
 
-    /// <summary>Its last writes were never acknowledged, and the peers have gone on without them.</summary>
-    public sealed record UncopiedTail(Survivors Survivors) : Finding;
-
     /// <summary>Its data folder has unreadable records.</summary>
     /// <param name="Survivors">They count together with the readable records.</param>
     /// <param name="IsAccepted">Whether an operator has accepted the loss.</param>

@@ -216,6 +216,7 @@ public sealed class LoadRollback
 
         // The identity, the registry, the definitions and the votes stay as they are now.
         private static bool ChangesKeyspace(LogItem item) =>
-            item is MutationsItem or EntriesItem or FlushVersionItem or ExpiredItem or FinalExpiryItem or CollectedItem;
+            item is MutationsItem or EntriesItem or FlushVersionItem or ExpiredItem or FinalExpiryItem or CollectedItem
+                or TruncationItem;
     }
 }

@@ -11,8 +11,9 @@ namespace KvStore.Core.Replication.Lifecycle;
 // A rebuild discards the contents, and goes back to step 2 under a new identity (Rebuild). It can begin in any state,
 // and only DiscardRule allows it. The replica may have the only copy of a write, so it usually sets its contents aside
 // in a synced backup before it loads. After a crash in between, recovery finds contents that are neither complete nor
-// part of a transfer, and writes the backup unless it exists. It keeps less if the peers are known to have the rest:
-// when the voters forgot it (Merge), or when it drops writes that nobody was told of (UncopiedWrites).
+// part of a transfer, and writes the backup unless it exists. It keeps less if the voters forgot it (Merge).
+//
+// A lost leader goes back only to step 4, to drop the writes that nobody was told of (Deposition).
 //
 // A load keeps the old contents in the data folder until it is complete. If no node can finish it, the replica goes
 // back to them (LoadRollback). One that has no old contents serves its part only on an operator's command.
@@ -47,6 +48,7 @@ internal sealed class ReplicaLife
     private readonly Groups _groups;
     private readonly Returns _returns;
     private readonly VoterSetting _voterSetting;
+    private readonly Deposition _deposition;
 
     public ReplicaLife(
         ReplicaContext context,
@@ -66,8 +68,10 @@ internal sealed class ReplicaLife
         Registrar = new(context, peers, board, repairs.Receiver, returns, quorum.Roll);
         Changes = new(context, peers, quorum.Roll, Registrar);
         Rollback = new(context, returns, Registrar, recovery);
+        _deposition = new(context, peers, stream, repairs.Receiver, returns.Rebuild);
         Bootstrap = new(
-            context, definitions, peers, board, repairs.Receiver, Registrar, Rollback, returns, stream, groups);
+            context, definitions, peers, board, repairs.Receiver, Registrar, Rollback, returns, _deposition, stream,
+            groups);
         Generations = new(context, definitions, peers, stream.Origins, returns.Rebuild, Registrar, Rollback);
         Divergences = new(context, peers, stream.Origins, board, repairs.Receiver, Registrar);
         Disputes = new(context, peers, board, quorum.Tail, Generations, Divergences, Changes);
@@ -91,6 +95,7 @@ internal sealed class ReplicaLife
     public void Tick()
     {
         Divergences.Tick();
+        _deposition.Review();
         if (_voterSetting.Apply() is { } registry)
             Registrar.Announce(registry);
         Disputes.Check();
@@ -146,7 +151,11 @@ internal sealed class ReplicaLife
     {
         Divergences.Terms.OnCompleted(session);
         _quorum.Electorate.OnCompleted(session);
-        Bootstrap.BecomeReady();
+        // A truncation may need another session.
+        if (_context.Stage.Truncation is null)
+            Bootstrap.BecomeReady();
+        else
+            Bootstrap.Load();
         _repairs.Receiver.InviteIfMore(session);
         _stream.Backfills.RequestAll();
         _repairs.Scheduler.StartDue();
@@ -156,6 +165,7 @@ internal sealed class ReplicaLife
     {
         if (_context.Stage.IsServing)
             return;
+        _deposition.Review();
         Disputes.Check();
         Bootstrap.Load();
     }
@@ -186,6 +196,8 @@ internal sealed class ReplicaLife
             Generations.OnStatus(peer);
             return false;
         }
+        _board.AnswerIfOutdated(status);
+        _deposition.Review();
         // A second status right after the first does not show that any mutation is late.
         if (isNews)
             _stream.NoteMissed(before, status.Applied);

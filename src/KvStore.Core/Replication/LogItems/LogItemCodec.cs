@@ -65,6 +65,11 @@ public static class LogItemCodec
         new ByteFormat<LogItem, CopyWaitItem>(
             35, Write, static (ref from) => new(from.Incarnation(), from.Number(), from.Incarnations())),
         new ByteFormat<LogItem, RoomsItem>(36, RoomsItem.WriteFields, RoomsItem.ReadFields),
+        new ByteFormat<LogItem, BoundariesItem>(
+            37,
+            static (to, item) => BoundariesItem.WriteFields(to, item.Boundaries),
+            static (ref from) => new(BoundariesItem.ReadFields(ref from))),
+        new ByteFormat<LogItem, TruncationItem>(38, TruncationItem.WriteFields, TruncationItem.ReadFields),
         new ByteFormat<LogItem, AcknowledgedItem>(26, Write, ReadAcknowledged),
         new ByteFormat<LogItem, ProtocolItem>(
             20, Write, static (ref from) => new(from.Byte(), from.UInt64(), from.Byte())));

@@ -87,9 +87,6 @@ internal sealed class Peer(IncarnationId replica, string member, Peers peers)
     /// <summary>Its view of the leadership. Written by <see cref="Elector"/>.</summary>
     public LeaderView Leader { get; set; }
 
-    /// <summary>When this replica last stopped following it, in elapsed time. Written by the same.</summary>
-    public long? LeftAtMs { get; set; }
-
     /// <summary>Since when it has served without being registered. Written by <see cref="ReplicaLife"/>.</summary>
     public long? UnregisteredSinceMs { get; set; }
 

@@ -56,6 +56,10 @@ internal sealed class Registrations(ReplicaContext context)
     public bool IsRegistered =>
         Registry.FindCurrent(context.Identity.Incarnation)?.ReplicaId == context.Identity.ReplicaId;
 
+    /// <summary>The other registered replicas that have loaded, and so can confirm a write.</summary>
+    public IEnumerable<RegisteredReplica> OtherCopies =>
+        Registry.Current.Where(entry => entry.Complete && entry.ReplicaId != context.Identity.ReplicaId);
+
     /// <summary>Whether an origin accepts nothing more, as the registry has it.</summary>
     public bool IsGone(IncarnationId origin) =>
         origin != context.Identity.Incarnation && origin != CommitOrigin && !Registry.IsCurrent(origin);

@@ -74,6 +74,9 @@ public sealed class Definitions
     // With a slot map, changes go to all groups, and heartbeats repair losses in place of statuses.
     private bool HasMap => _context.Map.Lineage != 0;
 
+    // A former leader that starts does not know yet whether its last changes are beyond a boundary.
+    private bool MayRevokeIndexChanges => _context.CopyPromise is not null && !_context.Stage.IsServing;
+
     /// <summary>Stores users, all or none. Empty rules delete one. Returns null, or an error line.</summary>
     public string? PutUsers(params IReadOnlyList<(string Name, string Rules)> changes) =>
         Put(DefinitionKind.User, changes);
@@ -148,7 +151,7 @@ public sealed class Definitions
         else if (message is IndexAnswer answer && TryMerge(answer.Update))
             _pulls.Continue(answer, Current.IndexTree);
         else if (message is IndexRequest request && Current.IsSplit && (HasMap || _context.Stage.IsComplete))
-            _pulls.Answer(request, Current.IndexTree);
+            _pulls.Answer(request, MayRevokeIndexChanges ? IndexTree.Empty : Current.IndexTree);
     }
 
     /// <summary>Fetches the indexes that belong to a head, unless it contains them.</summary>
@@ -185,6 +188,16 @@ public sealed class Definitions
     {
         _pulls.Reset();
         Set(Current.WithoutIndexDrops());
+    }
+
+    /// <summary>Forgets the changes of indexes in dropped mutations, so that the peers' entries return.</summary>
+    internal void RevokeIndexChanges(Mutations dropped)
+    {
+        var changes = DefinitionRecord.IndexesIn(dropped);
+        if (changes.Count == 0)
+            return;
+        _pulls.Reset();
+        Set(Current.WithIndexes(IndexTree.Of(Current.IndexTree.Except(changes))));
     }
 
     /// <summary>Discards this node's definitions for those of the cluster that it joins.</summary>

@@ -45,9 +45,6 @@ public sealed class Backlog(long maxBytes)
     /// <summary>False while there is too little to be worth a <see cref="Trim"/>.</summary>
     public bool IsLarge => _length > SmallBytes || _oversized.Count > 0;
 
-    /// <summary>Recent oversized entries of the consensus, with only their receipts. Never send these.</summary>
-    internal IEnumerable<Mutations> Receipts => _receipts;
-
     private int SmallBytes => 2 * (_capacity / KeptDivisor);
 
     /// <summary>Keeps a copy of a message; none of one that is longer than the ring.</summary>
@@ -127,6 +124,25 @@ public sealed class Backlog(long maxBytes)
                 && MessageAt(offset + HeaderBytes, header) is { } message)
                 yield return message;
         }
+    }
+
+    /// <summary>
+    /// The messages that lead up to a number without a gap, oldest first. Never send these: of an oversized one, only
+    /// the last receipt may be left.
+    /// </summary>
+    internal List<Mutations> EndingAt(IncarnationId origin, long last)
+    {
+        var kept = NewestFirst((from, _) => from == origin).Concat(_receipts.Where(receipt => receipt.Origin == origin));
+        var messages = new List<Mutations>();
+        foreach (var message in kept.OrderByDescending(static message => message.First))
+        {
+            if (message.Last != last)
+                continue;
+            messages.Add(message);
+            last = message.First - 1;
+        }
+        messages.Reverse();
+        return messages;
     }
 
     // Each message ends with its size, so that the ring can be read backwards.

@@ -47,10 +47,10 @@ public sealed class Causality
 
     /// <summary>
     /// The same for the position of a peer. A forgotten peer may have writes beyond a closed origin, which it merges
-    /// later, so they would overwrite whatever ran without them.
+    /// later, so they would overwrite whatever ran without them. A lost leader may have some that will be dropped.
     /// </summary>
     public bool CoversPeer(VersionVector position, IncarnationId holder) =>
-        Covers(position) && !(_peers.Find(holder) is { } peer && _peers.IsForgotten(peer) && IsAnyMissing(position));
+        Covers(position) && !(IsLeftBehind(holder) && IsAnyMissing(position));
 
     /// <summary>Asks peers for the missing mutations of a position. Call it when they are overdue.</summary>
     public void Fetch(VersionVector position)
@@ -71,8 +71,15 @@ public sealed class Causality
         Fetch(position);
     }
 
-    internal bool Lacks(IncarnationId origin, long number) =>
-        IsMissing(origin, number) && _origins.Find(origin) is not { IsClosed: true };
+    internal bool Lacks(IncarnationId origin, long number)
+    {
+        if (!IsMissing(origin, number) || _origins.Find(origin) is { IsClosed: true })
+            return false;
+        return !_origins.Boundaries.IsRecorded(origin) || IsMissing(origin, _origins.Boundaries.LimitOf(origin));
+    }
+
+    private bool IsLeftBehind(IncarnationId holder) =>
+        _origins.Boundaries.IsRecorded(holder) || (_peers.Find(holder) is { } peer && _peers.IsForgotten(peer));
 
     private bool IsAnyMissing(VersionVector position) => position.Any(mark => IsMissing(mark.Key, mark.Value.Number));
 

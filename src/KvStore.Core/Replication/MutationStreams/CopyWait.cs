@@ -16,33 +16,16 @@ namespace KvStore.Core.Replication.MutationStreams;
 // and waits again once a peer keeps up. With min-replicas-to-write, the waiting writes get TIMEOUT instead, and new
 // ones are refused.
 //
-// After a failure, the next leader applies what any live follower has before its first command (Takeover). It gives up
-// on a follower only if that has an outage too, or after 20 s. The writes that only this follower has then merge later.
-//
-// The failed node may have logged writes that no peer received. No client was told of them, and merging them could undo
-// acknowledged writes: a late pop would remove a job that nobody received. So its peers drop any that arrive late,
-// until it answers again, and the node discards them when it returns (UncopiedWrites). Their earlier values are gone,
-// so it loads a peer's keyspace under a new identity.
-//
-// A CopyWaitItem in the log makes that safe. It names the first write that waited, and the witnesses, which are the
-// peers that could confirm it. Another item ends that promise before a reply leaves alone. The writes are discarded
-// only if all of the following hold:
-//
-// * The promise covers all of them.
-// * Every witness is heard within twice the leader timeout, lacks them, and has not restarted, so it cannot have lost a
-//   copy.
-// * The witnesses have everything else that the node has, and at least half of the votes. A node that the voters forgot
-//   needs neither, because it keeps its other writes (Merge).
-//
-// Otherwise they merge, as they do without the setting. So the promise holds for one failure at a time.
+// A CopyWaitItem in the log promises that replies wait, and names the peers that can confirm. So after a failure the
+// node knows whether a client may have been told of a write beyond its boundary (Boundaries).
 
 /// <summary>
 /// Semi-synchronous replication, as in MySQL: the owner holds each reply until a peer has logged this replica's
 /// mutations so far. Those of other origins are on two nodes already.
 /// </summary>
 /// <remarks>
-/// Invariant: the last <see cref="CopyWaitItem"/> of the log is true. So the item that ends a wait is in the outbox
-/// before <see cref="Released"/> lets a reply go without a copy.
+/// Invariant: the last <see cref="CopyWaitItem"/> of the log is true. So the item that ends its promise is in the
+/// outbox before a reply can leave without a copy.
 /// </remarks>
 public sealed class CopyWait
 {
@@ -52,6 +35,9 @@ public sealed class CopyWait
     private IncarnationId _origin;
     private long _confirmed;
     private long _requested;
+    private long _awaited;
+    private ulong _registry;
+    private IncarnationId[] _witnesses = [];
     private bool _isRequestDue;
     private bool _isOverdue;
 
@@ -104,12 +90,22 @@ public sealed class CopyWait
     /// <summary>How often no peer has confirmed in time.</summary>
     public long Timeouts { get; private set; }
 
-    /// <summary>The last item of this log, which may be from an earlier process; null if it promises nothing.</summary>
-    internal CopyWaitItem? Logged { get; private set; }
+    /// <summary>False for the only replica of its group.</summary>
+    public bool HasWitnesses => _witnesses.Length > 0;
+
+    /// <summary>True if the setting is on, and a failover has a boundary and receipts.</summary>
+    public bool HasBoundaries => IsWanted && _context.Has(Capability.Boundaries);
+
+    /// <summary>True if <see cref="RenewPromise"/> must precede the next reply that shows data.</summary>
+    public bool IsPromiseOutdated => MayPromise ? Logged?.Origin != _origin : Logged is not null;
 
     internal bool NeedsFlush => _isRequestDue;
 
     private bool NeedsCopies => State is CopyState.On or CopyState.Refusing;
+
+    private bool MayPromise => NeedsCopies && HasWitnesses;
+
+    private CopyWaitItem? Logged => _context.CopyPromise;
 
     private long Last => _stream.Origins.Pending.Last;
 
@@ -119,8 +115,17 @@ public sealed class CopyWait
     public long Request()
     {
         _isRequestDue |= Last > _requested;
-        return Last;
+        return _awaited = Last;
     }
+
+    /// <summary>Whether a peer's log counts as a copy.</summary>
+    public bool IsWitness(IncarnationId peer) => _witnesses.Contains(peer);
+
+    /// <summary>
+    /// Logs what replies wait for from now on. Until then the last promise holds, also that of an earlier process, so a
+    /// node that has answered nobody can still drop its writes.
+    /// </summary>
+    public void RenewPromise() => Log(after: Last, MayPromise ? _witnesses : []);
 
     /// <summary>Asks all peers, from the next flush on and until one of them confirms quickly.</summary>
     public void Hedge()
@@ -129,20 +134,14 @@ public sealed class CopyWait
         _isRequestDue |= _open is not null;
     }
 
-    internal void Restore(CopyWaitItem item) => Logged = item.Witnesses.Count > 0 ? item : null;
+    internal void Restore(CopyWaitItem item) => _context.CopyPromise = item.Witnesses.Count > 0 ? item : null;
 
-    /// <summary>
-    /// Whether mutations of a deposed leader must be dropped, because it may be dead and no peer has them. No client
-    /// was told of them then, and they could undo later writes. If it lives, they are fetched once it answers.
-    /// </summary>
-    internal bool IsFromDeposedLeader(Mutations message)
+    /// <summary>Whether the log shows that no client was told of a write beyond a boundary.</summary>
+    internal bool IsUnacknowledgedBeyond(Boundary boundary)
     {
-        if (State <= CopyState.Pending || message.Origin == _context.Leader.Leader)
+        if (Logged is not { } promise || promise.Origin != boundary.Origin)
             return false;
-        if (_peers.Find(message.Origin) is not { LeftAtMs: { } leftAtMs } origin)
-            return false;
-        var hasAnsweredSince = origin.Health.Trips?.ConfirmedAtMs > leftAtMs;
-        return origin.Leader.Leader == origin.Replica && !hasAnsweredSince && !HasAnotherPeer(origin, message.First);
+        return promise.After <= boundary.End.Number && promise.Witnesses.All(boundary.Witnesses.Contains);
     }
 
     /// <summary>Sends the request that is due. The pending mutations must have been published.</summary>
@@ -162,7 +161,7 @@ public sealed class CopyWait
 
     internal void Receive(CopyConfirmation message)
     {
-        if (message.Origin != _origin || _peers.Find(message.Replica) is not { } peer || !IsWitness(peer))
+        if (message.Origin != _origin || _peers.Find(message.Replica) is not { } peer || !IsLiveWitness(peer))
             return;
         _confirmed = Math.Max(_confirmed, Math.Min(message.Number, Last));
         if (_open is not { } open || open.Number > _confirmed)
@@ -193,15 +192,15 @@ public sealed class CopyWait
     internal void Update()
     {
         if (_origin != _context.Identity.Incarnation)
-            (_origin, _confirmed, _requested, _open) = (_context.Identity.Incarnation, 0, 0, null);
-        _isOverdue |= _context.Stage.IsServing && !_stream.HasPeers;
+            (_origin, _confirmed, _requested, _awaited, _open) = (_context.Identity.Incarnation, 0, 0, 0, null);
+        FollowRegistry();
+        _isOverdue |= _context.Stage.IsServing && _witnesses.All(HasEnded);
         State = FindState();
         if (State <= CopyState.Pending)
             (_isOverdue, _isRequestDue, _requested, _open) = (false, false, 0, null);
-        if (HasPromiseEnded())
-            Log([]);
-        if (NeedsCopies)
-            LogWitnesses();
+        // The replies that wait are about to leave.
+        if (!NeedsCopies && _awaited > _confirmed && IsPromiseOutdated)
+            RenewPromise();
     }
 
     private CopyState FindState()
@@ -215,37 +214,30 @@ public sealed class CopyWait
         return RefusesAlone ? CopyState.Refusing : CopyState.Alone;
     }
 
-    // The writes of an earlier origin are shown to clients as soon as this replica serves.
-    private bool HasPromiseEnded()
-    {
-        if (Logged is null)
-            return false;
-        return Logged.Origin == _origin ? !NeedsCopies : _context.Stage.IsServing;
-    }
-
     // A long command delays the peers that apply it.
     private long TimeoutMs() =>
-        _context.Times.TimeoutMs + (_peers.All.Any(IsWitness) ? _peers.Health.PatienceMs : 0);
+        _context.Times.TimeoutMs + (_peers.All.Any(IsLiveWitness) ? _peers.Health.PatienceMs : 0);
 
-    private bool HasAnotherPeer(Peer origin, long number) => _peers.All.Any(peer => peer != origin && peer.Ready
-        && Math.Max(peer.Vector[origin.Replica].Number, peer.Progress.Position[origin.Replica].Number) >= number);
+    private bool IsLiveWitness(Peer peer) => _peers.IsLive(peer) && IsWitness(peer.Replica);
 
-    private bool IsWitness(Peer peer) => _peers.IsLive(peer) && _peers.Registry.IsCurrent(peer.Replica);
+    // Nothing is gained by waiting for a process that has left, or whose port refuses connections.
+    private bool HasEnded(IncarnationId witness) => _peers.Health.Of(witness).HasStopped;
 
-    // Peers that fall silent stay witnesses until another is heard, since this replica may be the one that is cut off.
-    private void LogWitnesses()
+    private void FollowRegistry()
     {
-        if (!_context.Stage.IsServing)
+        if (_registry == _peers.Registry.Hash)
             return;
-        IncarnationId[] witnesses = [.. _peers.All.Where(IsWitness).Select(static peer => peer.Replica).Order()];
-        var isLogged = Logged?.Origin == _origin && Logged.Witnesses.SequenceEqual(witnesses);
-        if (witnesses.Length > 0 && !isLogged)
-            Log(witnesses);
+        _registry = _peers.Registry.Hash;
+        _witnesses = [.. _peers.Registrations.OtherCopies.Select(static entry => entry.Incarnation)];
+        if (Logged is not { } promise || promise.Origin != _origin || promise.Witnesses.SequenceEqual(_witnesses))
+            return;
+        // A witness that is gone may have confirmed any write so far.
+        Log(after: promise.Witnesses.All(IsWitness) ? promise.After : Last, _witnesses);
     }
 
-    private void Log(IncarnationId[] witnesses)
+    private void Log(long after, IncarnationId[] witnesses)
     {
-        var item = new CopyWaitItem(_origin, After: Last, witnesses);
+        var item = new CopyWaitItem(_origin, after, witnesses);
         _context.Outbox.PersistNow(item);
         Restore(item);
     }

@@ -82,7 +82,7 @@ internal sealed partial class MutationStream
     /// </summary>
     public bool Merge(in EntryRecord record)
     {
-        if (contents.IsCollected(record))
+        if (contents.IsCollected(record) && context.Stage.Truncation is null)
         {
             context.Clock.Observe(record.WrittenClock);
             context.Counters.Refused++;
@@ -230,7 +230,7 @@ internal sealed partial class MutationStream
         // Voters that were forgotten may go on committing, under the numbers that the others use too.
         if (message.Origin == peers.Registrations.CommitOrigin)
             return peers.Registry.IsCurrent(message.Sender);
-        if (CopyWait.IsFromDeposedLeader(message))
+        if (message.Last > Origins.Boundaries.LimitOf(message.Origin))
             return false;
         // A late registration costs nothing: what was refused shows as a gap, and is asked for again.
         return peers.Registry.IsCurrent(message.Origin)
@@ -325,7 +325,9 @@ internal sealed partial class MutationStream
     private void ApplyReceipt(in EntryRecord record, Mutations entry, bool isLast)
     {
         context.Clock.Observe(record.WrittenClock);
-        if (!isLast)
+        // The last record of a committed entry may be a decision on the registry, which begins as definitions do.
+        var mayBeDecision = isLast && entry.Origin == peers.Registrations.CommitOrigin;
+        if (!mayBeDecision && DefinitionRecord.Begins(record.Value))
             definitions.Commit(DefinitionRecord.Read(record.Value), entry.Sender == context.Identity.Incarnation);
     }
 

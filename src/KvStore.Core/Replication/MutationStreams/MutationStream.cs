@@ -82,6 +82,9 @@ internal sealed partial class MutationStream(
 
     private ForwardedWaits ForwardedWaits => field ??= new(context, peers, Origins, Window);
 
+    /// <summary>While it is set, a message that is due waits for the end of the command.</summary>
+    public IRunningRequest? Request { get; set; }
+
     /// <summary>The mutations that are kept for backfills.</summary>
     public Backlog Backlog => _backlog;
 
@@ -116,6 +119,13 @@ internal sealed partial class MutationStream(
         // A large record is not copied again if it ends its message.
         if (Origins.Pending.Length >= context.Settings.MessageBytes
             || record.Value.Length >= RecordBuffer.LargeRecordBytes || Origins.Pending.HasDocument)
+            PublishAfterCommand();
+    }
+
+    /// <summary>Publishes now, or leaves that to the running request.</summary>
+    public void PublishAfterCommand()
+    {
+        if (Request is null)
             PublishPending();
     }
 
@@ -213,6 +223,7 @@ internal sealed partial class MutationStream(
 
     public void PublishPending()
     {
+        Request?.OnMessageEnding();
         Origins.Pending.HasDocument = false;
         while (Origins.Pending.Take() is { } message)
             Publish(message);

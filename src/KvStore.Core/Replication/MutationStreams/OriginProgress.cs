@@ -45,7 +45,7 @@ public sealed class OriginProgress
     public long Known { get; private set; }
 
     /// <summary>True while a mutation is known to exist that is not held.</summary>
-    public bool HasGap => Known > Applied && !IsClosed;
+    public bool HasGap => Math.Min(Known, Limit) > Applied && !IsClosed;
 
     /// <summary>True when something of the origin is held, or may be, that its number does not say.</summary>
     public bool HoldsBeyond => _beyond.Count > 0 || _seen > Clock;
@@ -64,11 +64,24 @@ public sealed class OriginProgress
     /// <summary>The ranges beyond the first gap, and the clock of the last of each.</summary>
     public IReadOnlyList<(long First, long Last, ulong Clock)> Beyond => _beyond;
 
+    /// <summary>No mutation beyond this is wanted. Written by <see cref="Boundaries"/>.</summary>
+    internal long Limit { get; set; } = long.MaxValue;
+
     /// <summary>Used only for the commit origin.</summary>
     internal TermStarts Terms => field ??= new();
 
     /// <summary>Forgets the numbers that were only announced. Statuses announce them again if they exist.</summary>
     internal void ForgetAnnounced() => Known = _beyond.Count > 0 ? _beyond[^1].Last : Applied;
+
+    /// <summary>Forgets the mutations after a mark, because their entries were dropped.</summary>
+    internal void Truncate(OriginMark end)
+    {
+        _beyond.RemoveAll(range => range.First > end.Number);
+        Applied = Math.Min(Applied, end.Number);
+        Clock = Math.Min(Clock, end.Clock);
+        _seen = Math.Min(_seen, end.Clock);
+        ForgetAnnounced();
+    }
 
     /// <summary>Takes note of an entry of the origin that came without its number.</summary>
     public void Saw(ulong clock)

@@ -11,6 +11,8 @@ internal sealed class Origins(ReplicaContext context, Registrations registration
     /// <summary>The mutations that were accepted here and not yet published.</summary>
     public PendingMutations Pending { get; private set; } = new(context.Identity.Incarnation);
 
+    public Boundaries Boundaries => field ??= new(context, _others);
+
     /// <summary>The origins of others, and how much of each is held.</summary>
     public IReadOnlyDictionary<IncarnationId, OriginProgress> Others => _others;
 
@@ -59,13 +61,21 @@ internal sealed class Origins(ReplicaContext context, Registrations registration
     public OriginProgress Of(IncarnationId origin)
     {
         if (!_others.TryGetValue(origin, out var progress))
-            _others.Add(origin, progress = new OriginProgress());
+            _others.Add(origin, progress = new OriginProgress { Limit = Boundaries.LimitOf(origin) });
         return progress;
     }
 
     /// <summary>The number up to which all of an origin's mutations are held.</summary>
     public long AppliedOf(IncarnationId origin) =>
         origin == context.Identity.Incarnation ? Pending.Last : Find(origin)?.Applied ?? 0;
+
+    /// <summary>The highest number of an origin that is here, or at least may be, also beyond a gap.</summary>
+    public long HighestOf(IncarnationId origin)
+    {
+        if (origin == context.Identity.Incarnation || Find(origin) is not { HoldsBeyond: true } progress)
+            return AppliedOf(origin);
+        return progress.Beyond.Count > 0 ? progress.Beyond[^1].Last : progress.Applied + 1;
+    }
 
     public bool HoldsBeyond(IncarnationId origin) => Find(origin)?.HoldsBeyond == true;
 

@@ -85,6 +85,9 @@ public sealed class Status
     /// <summary>The number of the last mutation accepted here.</summary>
     public long LastNumber => _stream.Origins.Pending.Last;
 
+    /// <summary>Where the writes of lost leaders end.</summary>
+    public IReadOnlyList<Boundary> Boundaries => _stream.Origins.Boundaries.All;
+
     /// <summary>Grows with each mutation that is accepted here, or applied for a peer.</summary>
     public long Changes => LastNumber + Counters.Applied;
 

@@ -9,6 +9,7 @@ internal sealed class ReplicaRecovery(
     MutationStream stream,
     MapStore maps,
     Quorum quorum,
+    Truncation truncation,
     Returns returns) : ItemReplay
 {
     internal override DefinitionSet Definitions { get => definitions.Current; set => definitions.Restore(value); }
@@ -116,6 +117,13 @@ internal sealed class ReplicaRecovery(
                 break;
             case CopyWaitItem wait:
                 stream.CopyWait.Restore(wait);
+                break;
+            case BoundariesItem known:
+                foreach (var boundary in known.Boundaries)
+                    stream.Origins.Boundaries.Restore(boundary);
+                break;
+            case TruncationItem step:
+                truncation.Apply(step);
                 break;
             case RebuildItem:
                 returns.Rebuild.Clear();

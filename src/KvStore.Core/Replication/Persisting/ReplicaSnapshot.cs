@@ -73,8 +73,10 @@ internal sealed class ReplicaSnapshot(
             claims.Insert(0, new IdentityItem(context.Identity.ReplicaId, BeginsRebuild: false));
         claims.AddRange(contents.Expiry.Expired);
         claims.AddRange(quorum.Tail.Items);
-        if (stream.CopyWait.Logged is { } copyWait)
+        if (context.CopyPromise is { } copyWait)
             claims.Add(copyWait);
+        if (origins.Boundaries.All.Count > 0)
+            claims.Add(new BoundariesItem(origins.Boundaries.All));
         if (contents.Capacity.Rooms.Item is { } rooms)
             claims.Add(rooms);
         var held = returns.BeginSnapshot();
@@ -90,6 +92,8 @@ internal sealed class ReplicaSnapshot(
             claims.Add(new ReadyItem());
         else if (context.Stage.Source is { } source)
             claims.Add(new LoadingItem(source.Collected, source.Clock));
+        if (context.Stage is { IsPartlyTruncated: true, Truncation: { } truncation })
+            claims.Add(truncation);
         if (quorum.Electorate.VotesUnder != 0 || quorum.Electorate.IsDamaged)
             claims.Add(new VoterItem(quorum.Electorate.VotesUnder));
         return claims;

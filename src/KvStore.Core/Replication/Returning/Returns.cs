@@ -31,9 +31,9 @@ public sealed class Returns
     {
         (_context, _contents) = (context, contents);
         Held = new(context, new(context, tier), contents.LoadLimit);
-        (Rebuild, Uncopied) = (rebuild, new(context, peers, stream));
+        Rebuild = rebuild;
         _majority = new(context, peers, stream.Origins);
-        _holder = new(context, peers, contents, stream, Held, _majority, Uncopied);
+        _holder = new(context, peers, contents, stream, Held, _majority);
         var floor = new MergeFloor(context, peers, stream.Origins, _majority);
         _pacer = new(context, peers, contents, stream, writes, Held, _holder, floor);
     }
@@ -65,8 +65,6 @@ public sealed class Returns
     internal HeldReturns Held { get; }
 
     internal Rebuild Rebuild { get; }
-
-    internal UncopiedWrites Uncopied { get; }
 
     /// <summary>True while the replica must not found a generation, because its majority may be out of reach.</summary>
     internal bool AwaitsMajority => _context.Stage.HasUnmergedWrites && _majority.IsOutOfReach;

@@ -13,8 +13,7 @@ internal sealed class WriteHolder(
     Contents contents,
     MutationStream stream,
     HeldReturns returns,
-    ReturnMajority majority,
-    UncopiedWrites uncopied)
+    ReturnMajority majority)
 {
     /// <inheritdoc cref="Returns.UnreplicatedFlush"/>
     public VersionStamp UnreplicatedFlush { get; private set; }
@@ -44,12 +43,7 @@ internal sealed class WriteHolder(
         var holders = majority.HoldersIn(registry);
         if (holders.Count == 0)
             return majority.HasLostData(registry);
-        return uncopied.Judge() switch
-        {
-            UncopiedVerdict.Wait => false,
-            UncopiedVerdict.Discard => TryHold(Compare(holders, registry, discarded: uncopied.Origin)),
-            _ => TryHold(Compare(holders, registry, discarded: IncarnationId.None)),
-        };
+        return TryHold(Compare(holders, registry));
     }
 
     /// <inheritdoc cref="Returns.CopyStep"/>
@@ -82,14 +76,15 @@ internal sealed class WriteHolder(
         WritesOf(held) is not { } writes
         || new KnownDeadlines(contents.RenewalHistory, new(held.Item)).HasOnlyRenewedValue(writes);
 
-    private Cutoffs Compare(List<Peer> holders, ReplicaRegistry registry, IncarnationId discarded)
+    private Cutoffs Compare(List<Peer> holders, ReplicaRegistry registry)
     {
         stream.PublishPending();
         var own = new OriginProgress();
         own.CoverUpTo(new(stream.Origins.Pending.Last, context.Clock.Last));
-        // A committed entry is on a majority, a live origin has its own writes, and discarded writes are not merged.
+        // A committed entry is on a majority, a live origin has its own writes, and dropped writes are not merged.
+        var dropped = context.Stage.Truncation?.Origin ?? IncarnationId.None;
         HashSet<IncarnationId> skipped =
-            [peers.Registrations.CommitOrigin, .. holders.Select(static peer => peer.Replica), discarded];
+            [peers.Registrations.CommitOrigin, .. holders.Select(static peer => peer.Replica), dropped];
         return new(
             stream.Origins.Others.Append(new(context.Identity.Incarnation, own))
                 .Where(origin => !skipped.Contains(origin.Key)),

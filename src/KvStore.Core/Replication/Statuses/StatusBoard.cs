@@ -19,6 +19,7 @@ internal sealed class StatusBoard(
     OriginCloser closer)
 {
     private long _reportedLeader;
+    private long _reportedBoundaries;
     private bool _wasServing;
 
     /// <summary>Where clients reach this node; empty where they do not.</summary>
@@ -37,6 +38,8 @@ internal sealed class StatusBoard(
         _ => contents.Keyspace.Count,
     };
 
+    private bool NeedsDonor => context.Stage.NeedsDonor || context.Stage.Truncation is not null;
+
     private bool LetsOthersGoFirst => context.Stage.HasUnmergedWrites || context.Stage.HasStoppedLoading;
 
     // Commands wait for these statuses, so a lost one is repeated with the next tick.
@@ -53,14 +56,14 @@ internal sealed class StatusBoard(
     /// <summary>Commands wait while the leadership changes, so peers are told at once.</summary>
     public void SendIfLeaderChanged()
     {
-        if (_reportedLeader != context.Leader.Sequence)
+        if (_reportedLeader != context.Leader.Sequence || _reportedBoundaries != origins.Boundaries.Changes)
             Send();
     }
 
     public void Send()
     {
         context.NextStatusMs = context.ElapsedMs + context.Settings.StatusIntervalMs;
-        _reportedLeader = context.Leader.Sequence;
+        (_reportedLeader, _reportedBoundaries) = (context.Leader.Sequence, origins.Boundaries.Changes);
         if (peers.HasMembers)
             context.Outbox.BroadcastAtOnce(Current());
     }
@@ -70,6 +73,13 @@ internal sealed class StatusBoard(
     {
         if (peers.Registrations.IsRegistered)
             context.Outbox.SendAtOnce(peer, Current());
+    }
+
+    /// <summary>An older build cannot read boundaries, but must learn from a status that it is outdated.</summary>
+    public void AnswerIfOutdated(ReplicaStatus theirs)
+    {
+        if (origins.Boundaries.All.Count > 0 && !Capability.Boundaries.IsIn(theirs.Protocol.Newest))
+            context.Outbox.SendAtOnce(theirs.Replica, Current() with { Boundaries = [] });
     }
 
     /// <summary>
@@ -102,7 +112,7 @@ internal sealed class StatusBoard(
         return new(
             identity.Incarnation, identity.Member, identity.Name, context.Stage.IsServing, Entries, origins.Vector())
         {
-            Complete = (context.Stage.IsComplete || context.Stage.IsRecovering) && !context.Stage.NeedsDonor,
+            Complete = (context.Stage.IsComplete || context.Stage.IsRecovering) && !NeedsDonor,
             HasTombstones = contents.Tombstones > 0,
             ReplicaId = identity.ReplicaId,
             Synced = origins.Synced,
@@ -125,6 +135,7 @@ internal sealed class StatusBoard(
             // The barrier of a move must wait for the writes of a merge.
             MapEpoch = context.Stage.HasUnmergedWrites ? 0 : context.MapEpoch,
             Protocol = context.Protocol(),
+            Boundaries = origins.Boundaries.All,
         };
     }
 

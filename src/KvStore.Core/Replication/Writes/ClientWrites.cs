@@ -38,10 +38,14 @@ public sealed partial class ClientWrites
         Scope = new(context, contents, stream);
         Account = new(context, contents, stream, Scope);
         Documents = new(context, contents, stream, this);
+        Receipts = new(context, stream);
     }
 
     /// <summary>Changes parts of JSON documents.</summary>
     public DocumentWrites Documents { get; }
+
+    /// <inheritdoc cref="ReceiptStream"/>
+    public ReceiptStream Receipts { get; }
 
     /// <summary>The flushes that the history has yet to record.</summary>
     public FlushMarkers FlushMarkers { get; } = new();

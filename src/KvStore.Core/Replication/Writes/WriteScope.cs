@@ -145,7 +145,7 @@ public sealed class WriteScope
         IsOpen = false;
         _changes.Stage = WriteStage.Committed;
         if (Pending.Length >= _context.Settings.MessageBytes || Pending.HasFull || Pending.HasDocument)
-            _stream.PublishPending();
+            _stream.PublishAfterCommand();
     }
 
     /// <summary>Ends the transaction and undoes its writes. None of them is logged or published.</summary>
@@ -194,7 +194,7 @@ public sealed class WriteScope
     {
         // Earlier mutations share the message, and must leave most of it to the transaction.
         if (Pending.Length >= _context.Settings.MessageBytes / 2)
-            _stream.PublishPending();
+            _stream.PublishAfterCommand();
         IsOpen = true;
     }
 
@@ -211,6 +211,7 @@ public sealed class WriteScope
         var recordBytes = EntryRecord.MaxSize(record.Key.Length, record.Value.Length);
         if (Pending.Count > 0 && Pending.Length > _context.LongestAtomicBytes - recordBytes)
         {
+            _stream.Request?.OnCommandSplit();
             Pending.Close();
             _compactAtBytes = _context.Settings.LongestMessageBytes;
         }
@@ -232,6 +233,8 @@ public sealed class WriteScope
             foreach (var single in new SingleRecords(block.Span, _context.Identity.Incarnation))
             {
                 var record = single;
+                if (record.Kind == RecordKind.Receipt)
+                    continue;
                 if (record.Kind == RecordKind.Patch)
                 {
                     if (!_contents.Keyspace.TryGet(record.Key, out var whole) || whole.Version != record.Version)

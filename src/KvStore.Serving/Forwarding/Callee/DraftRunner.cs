@@ -1,7 +1,9 @@
 using KvStore.Commands.Execution;
+using KvStore.Core.Binary;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Consensus;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Versioning;
 using KvStore.Protocol.Resp;
 using KvStore.Serving.Forwarding.Links;
 using KvStore.Serving.Pipeline;
@@ -15,9 +17,15 @@ internal delegate BatchStatus BatchExecutor(CommandBatch batch, ClientSession se
 
 /// <summary>Runs the requests of a round in its draft, each at most once in all rounds of all leaders.</summary>
 internal sealed class DraftRunner(
-    Replica replica, Sequencer sequencer, Receipts receipts, RunningTransaction running, BatchExecutor execute,
-    BatchBudget budget)
+    Replica replica, Sequencer sequencer, RunningTransaction running, BatchExecutor execute, BatchBudget budget)
 {
+    private readonly ByteWriter _drafted = new();
+    private Receipts _committed = new([], last: 0);
+    private VersionStamp _term;
+
+    /// <summary>The receipts of the requests in the draft.</summary>
+    public ReadOnlySpan<byte> DraftedReceipts => _drafted.Bytes;
+
     /// <summary>The requests in the draft. One without an outcome is blocked.</summary>
     public List<(RemoteSession Session, RunOutcome? Outcome)> Ran { get; private set; } = [];
 
@@ -28,24 +36,29 @@ internal sealed class DraftRunner(
     public bool IsFilledByWrite { get; private set; }
 
     /// <summary>True once no further request should begin.</summary>
-    public bool IsFull => sequencer.IsFull || budget.IsSpent || receipts.Drafted.Length >= sequencer.RoomBytes / 2;
+    public bool IsFull => sequencer.IsFull || budget.IsSpent || _drafted.Length >= sequencer.RoomBytes / 2;
 
     /// <summary>True if the writes do not fit into one entry.</summary>
-    public bool IsOverfull => sequencer.RoomBytes < receipts.Drafted.Length;
+    public bool IsOverfull => sequencer.RoomBytes < _drafted.Length;
 
     public void Begin(bool mayWrite)
     {
-        receipts.Begin();
+        _drafted.CutTo(0);
+        // In a new term, other leaders' entries are read first.
+        if (_term != sequencer.Term)
+            (_term, _committed) = (sequencer.Term, new(sequencer.RecentEntries(), sequencer.Committed));
         budget.Renew();
         sequencer.BeginDraft(mayWrite);
         (Ran, NeedsEntry, IsFilledByWrite) = ([], false, false);
     }
 
+    public void OnCommitted(Mutations entry) => _committed.Read(entry);
+
     /// <summary>Runs a request, or goes on with one that was blocked.</summary>
     public void Run(RemoteSession session)
     {
         var request = session.Request!.Value;
-        if (session.Session.Continuation is null && Recall(session, request) is { } known)
+        if (request.MayWrite && session.Session.Continuation is null && _committed.Recall(session) is { } known)
         {
             Ran.Add((session, known));
             return;
@@ -66,10 +79,10 @@ internal sealed class DraftRunner(
         // The next leader may lack such a change, and must not replay its acknowledgement then.
         var definedOutsideEntry = hasDefined && !sequencer.CarriesDefinitions;
         var hasChangedScripts = running.ScriptChanges != scriptChanges;
-        var roomBytes = (sequencer.RoomBytes - receipts.Drafted.Length) / 2;
+        var roomBytes = (sequencer.RoomBytes - _drafted.Length) / 2;
         if (outcome == RunOutcome.Failed || definedOutsideEntry || hasChangedScripts)
             roomBytes = -1;
-        receipts.Add(request.Client, request.Number, session.Replies(), roomBytes - Receipts.HeadBytes);
+        AddReceipt(session, request, roomBytes - Receipts.HeadBytes);
     }
 
     private void AddDefinitions(RemoteSession session, Request request, DefinitionSet before)
@@ -83,23 +96,10 @@ internal sealed class DraftRunner(
         });
     }
 
-    // Null if the request has not been committed before.
-    private RunOutcome? Recall(RemoteSession session, Request request)
+    private void AddReceipt(RemoteSession session, in Request request, int roomBytes)
     {
-        if (!request.MayWrite)
-            return null;
-        var receipt = receipts.Find(request.Client);
-        var hasReceipt = receipt?.Request >= request.Number;
-        var receiptMayBeGone = request.IsRepeat && request.Since < receipts.CompleteAfter;
-        if (!hasReceipt && !receiptMayBeGone)
-            return null;
-        if (receipt is { Replies: { } replies } && receipt.Value.Request == request.Number)
-        {
-            session.Replay(replies);
-            return RunOutcome.Ran;
-        }
-
-        session.Fail(Errors.LeaderLost);
-        return RunOutcome.Failed;
+        var fits = session.ReplyBytes <= Math.Min(Receipts.MaxReplyBytes, roomBytes);
+        Receipts.Write(
+            _drafted, request, fits ? ReceiptFlags.HasReplies : ReceiptFlags.None, fits ? session.Replies() : []);
     }
 }

@@ -59,20 +59,26 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
 
     public bool IsPeer => isPeer;
 
-    public bool HasLease => !_hasEnded && (link.IsLocal || link.Lease.IsValid);
+    public bool HasLease => !_hasEnded && !IsOutdated && (link.IsLocal || link.Lease.IsValid);
 
     /// <summary>True while this node loads or stops. A leader serves its peers until it has a successor.</summary>
     public bool IsClosed => all.Server.Loading || (all.Server.Stopping && !IsFromFollower);
 
     public bool IsFromFollower => isPeer && !IsLocal && replica.Leadership.HasRole;
 
-    public bool IsLost => _isOverrun || transport.IsLost(link);
+    /// <summary>True if the caller's log counts as a copy of this node's writes.</summary>
+    public bool IsFromWitness => replica.CopyWait.IsWitness(link.Address.To);
+
+    public bool IsLost => _isOverrun || IsOutdated || transport.IsLost(link);
 
     /// <summary>True while <see cref="StartRequests"/> has requests to look at.</summary>
     public bool HasWaiting => !_hasEnded && (_forLeader.HasWaiting || _forReplica.HasWaiting);
 
     /// <summary>True while a probe is unanswered.</summary>
     public bool IsProbing => !HasAnswered(_lastProbe);
+
+    // This node has become another incarnation. Its writes may have been dropped, so only the next leader can answer.
+    private bool IsOutdated => link.Address.From != replica.Incarnation;
 
     // Any segment will do as a probe, so an older caller answers too.
     public long Probe()
@@ -166,6 +172,9 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
         while (_forReplica.TryTake(HasLease, isRefused: false, out var next, out var reached))
             Start(next, hasPosition: reached is not null, otherwise: RunOutcome.Overdue);
     }
+
+    public ReceiptWriter CreateReceiptWriter(RemoteSession session) =>
+        new(session, replica.Writes.Receipts, all.ReceiptBuffer);
 
     /// <summary>Has the store run a session's batch again.</summary>
     public void Continue(RemoteSession session) => all.Queue(session);
@@ -277,9 +286,15 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
             session.Finish(otherwise);
         else if (session.Commands.Count == 0)
             session.Finish(RunOutcome.Ran);
+        else if (Recall(session) is { } outcome)
+            session.Finish(outcome);
         else
             Queue(session);
     }
+
+    // A round looks for its receipts itself.
+    private RunOutcome? Recall(RemoteSession session) =>
+        session is { Request.IsRepeat: true, IsInRounds: false } ? all.Repeated.Recall(session) : null;
 
     private void Queue(RemoteSession session)
     {
@@ -297,7 +312,7 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
         transport.EndFrame(link);
     }
 
-    private bool IsOpen(RemoteSession session) => _sessions.ContainsKey(session.Id);
+    private bool IsOpen(RemoteSession session) => _sessions.ContainsKey(session.Id) && (IsLocal || !IsOutdated);
 
     private void Send(FrameKind kind, long session)
     {

@@ -1,4 +1,5 @@
 using KvStore.Core;
+using KvStore.Core.Binary;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Serving.Forwarding.Links;
@@ -37,6 +38,11 @@ internal sealed class IncomingLinks(
     public RequestReader Reader => reader;
 
     public IServerInfo Server => server;
+
+    public RepeatedRequests Repeated { get; } = new(replica);
+
+    /// <summary>Shared by all sessions, since each receipt is copied at once.</summary>
+    public ByteWriter ReceiptBuffer { get; } = new();
 
     /// <summary>True while a live node has a link that it will end once this one says that it is leaving.</summary>
     public bool HasCallers =>
@@ -100,6 +106,7 @@ internal sealed class IncomingLinks(
                 link.SayLeaving();
         }
 
+        Repeated.Tick();
         waiters.RetryOffers();
         if (Written != _confirmed.Number && replica.ElapsedMs - _confirmed.AtMs >= ConfirmAfterMs)
             ConfirmBlocked();

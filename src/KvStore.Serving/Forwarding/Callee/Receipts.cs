@@ -1,11 +1,22 @@
 using System.Runtime.InteropServices;
+using KvStore.Commands.Execution;
 using KvStore.Core;
 using KvStore.Core.Binary;
-using KvStore.Core.Replication.Consensus;
 using KvStore.Core.Replication.Messages;
-using KvStore.Core.Versioning;
+using KvStore.Serving.Forwarding.Links;
 
 namespace KvStore.Serving.Forwarding.Callee;
+
+// A forwarded write runs once, even if its leader fails before it answers. This is RIFL (Lee and others, 2015). The
+// leader's mutations carry a receipt with the request's number and replies, and the caller repeats the request at the
+// next leader (Repeats). That one reads the receipts from its backlog, and answers from them or else runs the request.
+//
+// It can tell that a request has not run only if it has all mutations that could contain it. Consensus ensures that for
+// a round. At level leader it takes the old leader's boundary (Boundaries), or an orderly handover.
+//
+// An entry of consensus ends with the receipts of its requests (DraftRunner). At level leader a request may take several
+// turns and messages, and each message that has its writes has a receipt with the replies since the last
+// (ReceiptWriter). The commands without a reply have not run, and go back to the caller.
 
 /// <summary>Names a connection in the whole cluster.</summary>
 /// <param name="Caller">Its node's process.</param>
@@ -13,24 +24,31 @@ namespace KvStore.Serving.Forwarding.Callee;
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct ClientId(IncarnationId Caller, long Number);
 
-/// <summary>A connection's last committed request.</summary>
-/// <param name="Request">The request's number.</param>
-/// <param name="Replies">Its replies; null if they were too large to keep.</param>
-/// <param name="Entry">The last number of its entry.</param>
-internal readonly record struct Receipt(long Request, ReadOnlyMemory<byte>? Replies, long Entry);
+/// <summary>What a receipt has. Before protocol 20 there is only the first flag.</summary>
+[Flags]
+internal enum ReceiptFlags : byte
+{
+    /// <summary>The request has written, but its replies were too large to keep, or are not known yet.</summary>
+    None = 0,
+
+    /// <summary>It has the replies of all commands that have written so far.</summary>
+    HasReplies = 1,
+
+    /// <summary>The replies of the request's earlier receipts come first.</summary>
+    Continues = 2,
+}
 
 /// <summary>
-/// The requests that recent entries have committed, so that a repeated one gets its first replies and does not run
-/// again. Each entry ends with the receipts of its own requests. A new leader reads them from its backlog.
-/// <code>receipts = { caller 8, client 8, request 8, has-replies 1, [replies block] }</code>
+/// The last request of each connection that one origin's recent mutations have run.
+/// <code>receipts = { caller 8, client 8, request 8, flags 1, [replies block] }</code>
 /// </summary>
-internal sealed class Receipts(Sequencer sequencer)
+internal sealed class Receipts
 {
     /// <summary>The size of a receipt without replies.</summary>
     public const int HeadBytes = 29;
 
     /// <summary>A request with larger replies gets TIMEOUT if its leader fails before it has answered.</summary>
-    private const int MaxReplyBytes = 1024 * 1024;
+    public const int MaxReplyBytes = 1024 * 1024;
 
     /// <summary>The oldest are dropped beyond this.</summary>
     private const long MaxBytes = 16 * 1024 * 1024;
@@ -39,72 +57,90 @@ internal sealed class Receipts(Sequencer sequencer)
     private const int TableBytes = 96;
 
     private readonly Dictionary<ClientId, Receipt> _last = [];
-    private readonly ByteWriter _draft = new();
-    private VersionStamp _term;
     private long _bytes;
 
-    /// <summary>Each client's last request is known if it was committed after this number.</summary>
-    public long CompleteAfter { get; private set; }
+    // Each client's last request is known if it has run after this number.
+    private long _completeAfter;
 
-    /// <summary>The receipts of the open draft.</summary>
-    public ReadOnlySpan<byte> Drafted => _draft.Bytes;
-
-    public Receipt? Find(ClientId client) => _last.TryGetValue(client, out var receipt) ? receipt : null;
-
-    /// <summary>Begins a draft. In a new term, other leaders' entries are read first.</summary>
-    public void Begin()
+    /// <summary>Reads the receipts of an origin.</summary>
+    /// <param name="recent">Its latest messages, oldest first and without a gap.</param>
+    /// <param name="last">Its last number.</param>
+    public Receipts(List<Mutations> recent, long last)
     {
-        _draft.CutTo(0);
-        if (_term == sequencer.Term)
-            return;
-        var entries = sequencer.RecentEntries();
-        _last.Clear();
-        (_term, _bytes) = (sequencer.Term, 0);
-        CompleteAfter = entries.Count > 0 ? entries[0].First - 1 : sequencer.Committed;
-        entries.ForEach(Read);
+        _completeAfter = recent.Count > 0 ? recent[0].First - 1 : last;
+        recent.ForEach(Read);
     }
 
-    /// <summary>Adds a request to the draft's receipts.</summary>
-    /// <param name="client">Its connection.</param>
-    /// <param name="request">Its number.</param>
-    /// <param name="replies">Its replies.</param>
-    /// <param name="roomBytes">The most that the replies may take.</param>
-    public void Add(ClientId client, long request, ReadOnlySpan<byte> replies, int roomBytes)
+    public static void Write(ByteWriter to, in Request request, ReceiptFlags flags, ReadOnlySpan<byte> replies)
     {
-        var fits = replies.Length <= Math.Min(MaxReplyBytes, roomBytes);
-        _draft.Incarnation(client.Caller);
-        _draft.Int64(client.Number);
-        _draft.Int64(request);
-        _draft.Flag(fits);
-        if (fits)
-            _draft.Block(replies);
+        to.Incarnation(request.Client.Caller);
+        to.Int64(request.Client.Number);
+        to.Int64(request.Number);
+        to.Byte((byte)flags);
+        if (flags.HasFlag(ReceiptFlags.HasReplies))
+            to.Block(replies);
     }
 
-    /// <summary>Notes the requests of a committed entry.</summary>
-    public void Read(Mutations entry)
+    /// <summary>Gives a session the replies with which its request has run before.</summary>
+    /// <returns>How that request ends; null if it has not run.</returns>
+    public RunOutcome? Recall(RemoteSession session)
     {
-        if (RegistryDecision.Read(entry) is not null)
+        var request = session.Request!.Value;
+        var hasRun = _last.TryGetValue(request.Client, out var receipt) && receipt.Request >= request.Number;
+        var receiptMayBeGone = request.IsRepeat && request.Since < _completeAfter;
+        if (!hasRun && !receiptMayBeGone)
+            return null;
+        var isKnown = hasRun && receipt.Request == request.Number;
+        if (isKnown)
+            session.Replay(receipt.Replies);
+        if (isKnown && receipt.IsWhole)
+            return RunOutcome.Ran;
+        session.FailRest(Errors.LeaderLost);
+        return RunOutcome.Failed;
+    }
+
+    /// <summary>Notes the requests of the origin's next message.</summary>
+    public void Read(Mutations message)
+    {
+        if (RegistryDecision.Read(message) is not null)
             return;
-        var record = default(EntryRecord);
-        for (var records = entry.Records.Span; !records.IsEmpty;)
-            record = EntryRecord.Read(ref records, entry.Origin);
-        try
+        for (var records = message.Records.Span; !records.IsEmpty;)
         {
-            for (var from = ByteReader.OfSpan(record.Kind == RecordKind.Receipt ? record.Value : [], "receipt");
-                !from.IsEmpty;)
-            {
-                var (client, request) = (new ClientId(from.Incarnation(), from.Number()), from.Number());
-                var replies = from.Flag() ? from.Take(from.Count(itemBytes: 1)).ToArray() : null;
-                Keep(client, new Receipt(request, replies is null ? null : (ReadOnlyMemory<byte>?)replies, entry.Last));
-            }
-        }
-        catch (FormatException)
-        {
-            CompleteAfter = entry.Last;
+            var record = EntryRecord.Read(ref records, message.Origin);
+            if (record.Kind == RecordKind.Receipt && !DefinitionRecord.Begins(record.Value))
+                Read(record.Value, message.Last);
         }
 
         if (_bytes > MaxBytes)
             DropOldest();
+    }
+
+    private void Read(ReadOnlySpan<byte> receipts, long number)
+    {
+        try
+        {
+            for (var from = ByteReader.OfSpan(receipts, "receipt"); !from.IsEmpty;)
+            {
+                var (client, request) = (new ClientId(from.Incarnation(), from.Number()), from.Number());
+                var flags = (ReceiptFlags)from.Byte();
+                var hasReplies = flags.HasFlag(ReceiptFlags.HasReplies);
+                var replies = hasReplies ? from.Take(from.Count(itemBytes: 1)).ToArray() : [];
+                var receipt = new Receipt(request, replies, hasReplies, number);
+                Keep(client, flags.HasFlag(ReceiptFlags.Continues) ? Join(client, receipt) : receipt);
+            }
+        }
+        catch (FormatException)
+        {
+            _completeAfter = number;
+        }
+    }
+
+    private Receipt Join(ClientId client, Receipt next)
+    {
+        // Without the first replies, the later ones would go to the wrong commands.
+        if (_last.GetValueOrDefault(client) is not { Replies.Length: > 0 } earlier || earlier.Request != next.Request)
+            return next with { Replies = [], IsWhole = false };
+        return next with { Replies = [.. earlier.Replies, .. next.Replies] };
     }
 
     private void Keep(ClientId client, Receipt receipt)
@@ -116,14 +152,20 @@ internal sealed class Receipts(Sequencer sequencer)
 
     private void DropOldest()
     {
-        foreach (var (client, receipt) in _last.OrderBy(static known => known.Value.Entry).ToList())
+        foreach (var (client, receipt) in _last.OrderBy(static known => known.Value.Number).ToList())
         {
             if (_bytes <= MaxBytes / 2)
                 return;
             _last.Remove(client);
-            (_bytes, CompleteAfter) = (_bytes - SizeOf(receipt), Math.Max(CompleteAfter, receipt.Entry));
+            (_bytes, _completeAfter) = (_bytes - SizeOf(receipt), Math.Max(_completeAfter, receipt.Number));
         }
     }
 
-    private static long SizeOf(Receipt receipt) => TableBytes + (receipt.Replies?.Length ?? 0);
+    private static long SizeOf(Receipt receipt) => TableBytes + receipt.Replies.Length;
+
+    /// <param name="Request">The request's number.</param>
+    /// <param name="Replies">The replies to its first commands.</param>
+    /// <param name="IsWhole">False if a later command has written too.</param>
+    /// <param name="Number">The last number of its message.</param>
+    private readonly record struct Receipt(long Request, byte[] Replies, bool IsWhole, long Number);
 }

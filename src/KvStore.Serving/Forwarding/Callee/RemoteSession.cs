@@ -22,6 +22,7 @@ public sealed class RemoteSession : IRemoteSession
     private readonly IncomingLink _link;
     private readonly Connections _connections;
     private readonly BlockedClients _blocked;
+    private readonly ReceiptWriter _receipts;
     private readonly long _maxReplyBytes;
     private readonly List<byte[]> _replies = [];
     private long _replyBytes;
@@ -37,6 +38,7 @@ public sealed class RemoteSession : IRemoteSession
     {
         (_link, Id, _connections, _blocked) = (link, id, connections, blocked);
         (Commands, _maxReplyBytes) = (new(limits), limits.MaxOutputBytes);
+        _receipts = link.CreateReceiptWriter(this);
         Session = new(id: 0, address: "", localAddress: "", connectedAtMs: 0) { Remote = this };
     }
 
@@ -53,7 +55,7 @@ public sealed class RemoteSession : IRemoteSession
     public bool IsLocal => _link.IsLocal;
 
     /// <summary>True if its caller has this node's writes before its client gets the replies.</summary>
-    public bool IsCopiedByCaller => _link.IsPeer && !IsLocal && Request is { IsForLeader: true };
+    public bool IsCopiedByCaller => Request is { IsForLeader: true } && _link.IsFromWitness;
 
     internal long Id { get; }
 
@@ -90,6 +92,9 @@ public sealed class RemoteSession : IRemoteSession
     internal Action? RunInStore { get; set; }
 
     bool IRemoteSession.MayWrite => Request is { MayWrite: true };
+
+    IReceiptWriter? IRemoteSession.Receipts =>
+        Request is { Level: ConsistencyLevel.Leader, MayWrite: true } ? _receipts : null;
 
     bool IRemoteSession.IsInRounds => IsInRounds;
 
@@ -168,6 +173,7 @@ public sealed class RemoteSession : IRemoteSession
     internal void Begin(Request request)
     {
         (Request, Session.IsGone, Definitions) = (request, false, null);
+        _receipts.Reset();
 
         // A watch that began in another session, or has ended here, has missed changes. The keys that this session
         // has may be those of an earlier watch, and must not count as slots of the transaction.
@@ -204,16 +210,11 @@ public sealed class RemoteSession : IRemoteSession
         ? Commands.Output.Written
         : (byte[])[.. _replies.SelectMany(static replies => replies), .. Commands.Output.Written];
 
-    /// <summary>Takes the replies with which its request was committed, in place of running it.</summary>
-    internal void Replay(ReadOnlyMemory<byte> replies) => _replies.Add(replies.ToArray());
+    /// <summary>Takes the replies with which its request has run before, in place of running it.</summary>
+    internal void Replay(byte[] replies) => _replies.Add(replies);
 
-    /// <summary>Replaces its replies with an error, for <see cref="RunOutcome.Failed"/>.</summary>
-    internal void Fail(string error)
-    {
-        Commands.Output.Clear();
-        _replies.Clear();
-        _replies.Add(Encoding.UTF8.GetBytes($"-{error}\r\n"));
-    }
+    /// <summary>Answers its remaining commands with an error, for <see cref="RunOutcome.Failed"/>.</summary>
+    internal void FailRest(string error) => _replies.Add(Encoding.UTF8.GetBytes($"-{error}\r\n"));
 
     /// <summary>Ends a request for a round, and the session with it.</summary>
     /// <param name="error">The reply to all of its commands; null to have the caller repeat it.</param>
@@ -228,7 +229,7 @@ public sealed class RemoteSession : IRemoteSession
         Commands.Output.Clear();
         _replies.Clear();
         if (error is not null)
-            Fail(error);
+            FailRest(error);
         Finish(error is null ? RunOutcome.InDoubt : RunOutcome.Failed);
     }
 

@@ -24,17 +24,23 @@ internal readonly record struct Request(long Number, long Watch, bool IsForLeade
     /// <summary>Its size on the link.</summary>
     public long SizeBytes { get; init; }
 
-    /// <summary>Above level leader for a request that runs in a round. Only such a one has the other fields.</summary>
+    /// <summary>Level one unless it has receipts, and so the other fields. Above leader it runs in a round.</summary>
     public ConsistencyLevel Level { get; init; }
 
     /// <summary>True if it must not run twice.</summary>
     public bool MayWrite { get; init; }
 
-    /// <summary>True if it was sent before, and may have been committed.</summary>
+    /// <summary>True if it was sent before, and may have run.</summary>
     public bool IsRepeat { get; init; }
 
-    /// <summary>For a repeat: a committed number up to which it was not.</summary>
+    /// <summary>For a repeat: a number of the commits, or of the former leader, up to which it has not.</summary>
     public long Since { get; init; }
+
+    /// <summary>For a repeat at level leader: the node that may have run it.</summary>
+    public IncarnationId FormerLeader { get; init; }
+
+    /// <summary>For such a repeat: whether it was in that node's queues at <see cref="Since"/>.</summary>
+    public bool WasBlocked { get; init; }
 
     public ClientId Client { get; init; }
 }
@@ -58,7 +64,7 @@ internal sealed class RequestReader(CommandTable table, Quorum quorum, ClientTra
         var (session, flags) = (remote.Session, (RequestFlags)from.Byte());
         if (remote.Request is not null)
             throw from.Malformed("a second request for one session");
-        var round = flags.HasFlag(RequestFlags.Round) ? ReadRound(ref from, caller) : default;
+        var receipt = flags.HasFlag(RequestFlags.Receipt) ? ReadReceipt(ref from, caller) : default;
         ReadDatabase(ref from, remote);
         session.RespVersion = flags.HasFlag(RequestFlags.Resp3) ? 3 : 2;
         session.Chosen = new ChosenLevels(new(ReadLevel(ref from)), new(ReadLevel(ref from)), ReadLevel(ref from));
@@ -78,7 +84,7 @@ internal sealed class RequestReader(CommandTable table, Quorum quorum, ClientTra
         }
 
         ReadCommands(ref from, remote, flags.HasFlag(RequestFlags.Transaction));
-        return round with
+        return receipt with
         {
             Number = number,
             Watch = watch,
@@ -167,16 +173,23 @@ internal sealed class RequestReader(CommandTable table, Quorum quorum, ClientTra
         };
     }
 
-    private static Request ReadRound(ref ByteReader from, IncarnationId caller) => new()
+    private static Request ReadReceipt(ref ByteReader from, IncarnationId caller)
     {
-        Level = ReadLevel(ref from) is > ConsistencyLevel.Leader and var level
-            ? level
-            : throw from.Malformed("a round at a level that has none"),
-        MayWrite = from.Flag(),
-        IsRepeat = from.Flag(),
-        Since = from.Number(),
-        Client = new ClientId(caller, from.Number()),
-    };
+        var request = new Request
+        {
+            Level = ReadLevel(ref from),
+            MayWrite = from.Flag(),
+            IsRepeat = from.Flag(),
+            Since = from.Number(),
+            Client = new ClientId(caller, from.Number()),
+        };
+        return request.Level switch
+        {
+            ConsistencyLevel.Leader => request with { FormerLeader = from.Incarnation(), WasBlocked = from.Flag() },
+            > ConsistencyLevel.Leader => request,
+            _ => throw from.Malformed("a receipt at a level that has none"),
+        };
+    }
 
     private static ConsistencyLevel ReadLevel(ref ByteReader from) =>
         (ConsistencyLevel)from.Byte() is <= ConsistencyLevel.Linearizable and var level

@@ -37,7 +37,6 @@ internal sealed partial class Rounds
     private readonly LinkTransport _transport;
     private readonly RunningTransaction _running;
     private readonly WaiterRunner _waiters;
-    private readonly Receipts _receipts;
     private readonly DraftRunner _draft;
 
     // A session has one request at a time, so the links' sessions bound these.
@@ -55,8 +54,7 @@ internal sealed partial class Rounds
     {
         (_replica, _transport, _running, _waiters) = (replica, transport, running, waiters);
         _sequencer = replica.Quorum.Sequencer;
-        _receipts = new(_sequencer);
-        _draft = new(replica, _sequencer, _receipts, running, execute, parts.Budget);
+        _draft = new(replica, _sequencer, running, execute, parts.Budget);
         (_limits, _ready, _cold) = (parts.BatchLimits, parts.Ready, parts.Waits.ColdKeys);
     }
 
@@ -272,7 +270,7 @@ internal sealed partial class Rounds
         var hasEntry = _sequencer.HasWritten || _draft.NeedsEntry || _running.HasRoundMessages;
         if (hasEntry || _draft.Ran.Count > 0 || _asksAll)
         {
-            var receipts = hasEntry ? (ReadOnlyMemory<byte>?)_receipts.Drafted.ToArray() : null;
+            var receipts = hasEntry ? (ReadOnlyMemory<byte>?)_draft.DraftedReceipts.ToArray() : null;
             var asksAll = _awaitingAll.Count > 0 || _draft.Ran.Exists(static ran => NeedsAll(ran.Session));
             _open = (_sequencer.Propose(receipts, OnCommitted, asksAll), _draft.Ran, NowMs);
         }
@@ -303,7 +301,7 @@ internal sealed partial class Rounds
 
     private void OnCommitted(Mutations entry)
     {
-        _receipts.Read(entry);
+        _draft.OnCommitted(entry);
         _running.CommitRound(entry);
     }
 

@@ -159,8 +159,22 @@ internal sealed class LeaderBarrier(
         return overdueMs >= _replica.Health.Of(leader).PatienceMs;
     }
 
-    // A barrier that lossy links delay will get through, unless they drop all of its messages.
-    private bool IsWorthWaiting(long sinceMs) => _replica.Health.SeesOnlyLosses && NowMs - sinceMs < MaxLossyWaitMs;
+    private bool IsWorthWaiting(long sinceMs)
+    {
+        // A barrier that lossy links delay will get through, unless they drop all of its messages.
+        if (_replica.Health.SeesOnlyLosses)
+            return NowMs - sinceMs < MaxLossyWaitMs;
+        // A replica may lack acknowledged writes, which the next leader is about to have.
+        return _replica.CopyWait.HasBoundaries && IsElecting()
+            && NowMs - sinceMs < _replica.Administration.Settings.ForwardTimeoutMs;
+    }
+
+    private bool IsElecting()
+    {
+        if (group == _replica.Groups.Name)
+            return _replica.Leadership.IsElecting;
+        return nodes.IsUp(group) && (nodes.LeaderOf(group) is not { } leader || !_replica.Health.Of(leader).Answers);
+    }
 
     private void End(SharedBarrier wait, bool isCaughtUp)
     {

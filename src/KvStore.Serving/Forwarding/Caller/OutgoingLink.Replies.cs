@@ -9,15 +9,19 @@ internal sealed partial class OutgoingLink
 {
     private void OnPosition(Position position)
     {
-        if (_committed is null)
+        var isFirst = _committed is null;
+        (_number, _committed) = (position.Number, position.Committed);
+        if (isFirst)
         {
             foreach (var handle in _handles.Values)
-                handle.Since ??= position.Committed.Number;
+                handle.Since ??= LastReported(handle.Target);
         }
 
-        (_number, _committed) = (position.Number, position.Committed);
         _replies.OnPosition(position);
     }
+
+    private long? LastReported(Target target) =>
+        target == Target.Round || _committed is null ? _committed?.Number : _number;
 
     private void DeliverAll(Func<SessionHandle, bool> isWanted)
     {
@@ -30,14 +34,16 @@ internal sealed partial class OutgoingLink
 
     private void Repeat(SessionHandle handle)
     {
+        if (handle.Repeats == 0)
+            (handle.FormerLeader, handle.WasBlocked) = (Node, handle.BlockedAs > 0);
         Unblock(handle);
         repeat(handle);
     }
 
-    // The callee reports an unblocked command before its entry, so it is in none up to the last position.
+    // The callee reports an unblocked command before its mutations, so it is in none up to the last position.
     private void Unblock(SessionHandle handle)
     {
-        if (handle.BlockedAs > 0 && _committed is var (_, number))
+        if (handle.BlockedAs > 0 && LastReported(handle.Target) is { } number)
             handle.Since = Math.Max(handle.Since ?? 0, number);
         handle.Client.SetBlocked(handle, 0);
     }
@@ -78,6 +84,13 @@ internal sealed partial class OutgoingLink
         // A reply that was delivered early stays queued, and must not end the session's next request.
         if (handle.Attempt != attempt)
             return;
+        if (reached is null && handle is { Target: Target.Leader, Request: not null, Repeats: 0 } && IsPeer)
+        {
+            // The write may be beyond the leader's boundary. The next one knows.
+            handle.Replies.Clear();
+            Finish(handle, RunOutcome.InDoubt);
+            return;
+        }
         if (handle is { Unrepeatable: > 0, Replies.Count: > 0 })
             NoteWrite(handle, reached);
         if (reached is null && NeedsLeadersMutations(handle))
@@ -110,7 +123,7 @@ internal sealed partial class OutgoingLink
     private void Finish(SessionHandle handle, RunOutcome outcome)
     {
         handle.Attempt++;
-        // Only a round can tell that an earlier attempt was not committed.
+        // Only a leader that has looked at the receipts can tell that an earlier attempt has not run.
         if (outcome != RunOutcome.Ran && handle is { Repeats: > 0, Replies.Count: 0 })
             outcome = RunOutcome.InDoubt;
         if (outcome is RunOutcome.Failed or RunOutcome.InDoubt)

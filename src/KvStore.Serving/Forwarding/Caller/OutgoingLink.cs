@@ -81,8 +81,16 @@ internal sealed partial class OutgoingLink(
     /// <summary>True while <see cref="DeliverReplies"/> has replies to look at.</summary>
     public bool HasWaiting => _replies.HasWaiting;
 
-    /// <summary>A committed number that no request which is sent now can be in; null if none is known.</summary>
-    public long? Committed => IsPeer ? replica.Quorum.Sequencer.Committed : _committed?.Number;
+    /// <summary>True if requests at level leader have receipts too.</summary>
+    public bool HasLeaderReceipts => replica.CopyWait.HasBoundaries;
+
+    /// <summary>The <see cref="SessionHandle.Since"/> of a request that is sent now; null if none is known.</summary>
+    public long? NumberBefore(Target target)
+    {
+        if (!IsPeer)
+            return LastReported(target);
+        return target == Target.Round ? replica.Quorum.Sequencer.Committed : replica.Leadership.AppliedOf(Node);
+    }
 
     /// <summary>Opens a session.</summary>
     public void Attach(SessionHandle handle)
@@ -138,6 +146,9 @@ internal sealed partial class OutgoingLink(
                 break;
             case FrameKind.Blocked when handle is { Outcome: null }:
                 var timeoutMs = from.Int64();
+                // It has not run before, so only this node's mutations can have it.
+                if (handle is { Repeats: > 0, Target: Target.Leader })
+                    handle.Since = NumberBefore(Target.Leader);
                 handle.Repeats = 0;
                 handle.Client.SetBlocked(handle, ++_lastBlocked);
                 handle.Client.OnBlocked(timeoutMs, from.IsEmpty ? null : RequestFormat.ReadCommand(ref from, new()));
@@ -218,13 +229,24 @@ internal sealed partial class OutgoingLink(
 
     private void EndRequest(SessionHandle handle, bool mayHaveRun)
     {
+        if (MayRepeat(handle, mayHaveRun))
+        {
+            Repeat(handle);
+            return;
+        }
         if (handle is { BlockedAs: > 0, Unrepeatable: > 0, Target: Target.Leader })
             handle.Client.OnLostWhileBlocked(handle, new Doubt(group, Node, _number));
-        var isInDoubt = mayHaveRun || handle.Repeats > 0;
-        if (isInDoubt && handle.Request is not null)
-            Repeat(handle);
-        else
-            handle.Client.OnEnded(handle, mayHaveRun ? RunOutcome.Lost : RunOutcome.Unreached);
+        handle.Client.OnEnded(handle, mayHaveRun ? RunOutcome.Lost : RunOutcome.Unreached);
+    }
+
+    private static bool MayRepeat(SessionHandle handle, bool mayHaveRun)
+    {
+        if (handle.Request is null)
+            return false;
+        if (handle.Repeats == 0)
+            return mayHaveRun;
+        // At level leader, a repeat can name only one node that may have run it.
+        return handle.Target == Target.Round || !mayHaveRun;
     }
 
     private bool CanGoElsewhere(SessionHandle handle) => handle.Target switch

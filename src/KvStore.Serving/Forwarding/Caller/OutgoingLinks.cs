@@ -14,12 +14,14 @@ internal sealed class OutgoingLinks(Replica replica, LinkTransport transport, No
     private readonly Dictionary<IncarnationId, OutgoingLink> _links = [];
     private readonly List<OutgoingLink> _waiting = [];
     private long _lastLink;
-    private long _leaderChanges;
+    private (long Leader, long Boundaries) _changes;
 
-    /// <summary>Takes a request for a round that may have been committed without a reply.</summary>
+    /// <summary>Takes a request with a receipt that may have run without a reply.</summary>
     public Action<SessionHandle> Repeat { get; set; } = null!;
 
     public Dictionary<IncarnationId, OutgoingLink>.ValueCollection All => _links.Values;
+
+    private (long, long) Changes => (replica.Leadership.Changes, replica.Leadership.BoundaryChanges);
 
     /// <summary>The link to a node, which is opened if there is none.</summary>
     public OutgoingLink To(IncarnationId node, string group)
@@ -47,7 +49,7 @@ internal sealed class OutgoingLinks(Replica replica, LinkTransport transport, No
         foreach (var link in _waiting)
             link.DeliverReplies();
         _waiting.RemoveAll(static link => !link.HasWaiting);
-        if (_leaderChanges != replica.Leadership.Changes)
+        if (_changes != Changes)
             FollowLeaders();
     }
 
@@ -71,10 +73,16 @@ internal sealed class OutgoingLinks(Replica replica, LinkTransport transport, No
 
     private void FollowLeaders()
     {
-        _leaderChanges = replica.Leadership.Changes;
-        foreach (var link in _links.Values)
+        _changes = Changes;
+        foreach (var link in _links.Values.ToList())
         {
-            if (nodes.LeaderOf(link.Group, Target.Round) is { } leader && leader != link.Node)
+            // Whatever it runs from now on is dropped, so its lease need not run out.
+            if (replica.Leadership.HasBoundary(link.Node))
+                End(link);
+            // This node has become another incarnation, so no reply would find it.
+            else if (link.Link.Address.From != replica.Incarnation && link.IsIdle)
+                End(link);
+            else if (nodes.LeaderOf(link.Group, Target.Round) is { } leader && leader != link.Node)
                 link.LeaveRounds();
         }
     }

@@ -98,7 +98,7 @@ internal sealed class RemoteReplies(CallStatistics statistics, Leadership leader
                 if (handle.MayHaveRun && batch.SpecAt(handle.Items[last])!.Writes)
                     handle.Client.Session.Batch.NoteRepeatedWrite(handle.Items[last]);
             }
-            else if (last < handle.Replies.Count)
+            else if (last < handle.Answered)
             {
                 StoreAnswer(handle, first, last, share);
                 answered++;
@@ -117,9 +117,11 @@ internal sealed class RemoteReplies(CallStatistics statistics, Leadership leader
     {
         switch (handle.Outcome)
         {
+            case RunOutcome.Failed or RunOutcome.Lost when IsReadAtLeader(batch, handle, item, transaction):
+                return default;
             case RunOutcome.Failed:
                 return handle.Replies[^1];
-            // A read before a write fails too: if it were sent again, it could see that write.
+            // In a round, a read before a write fails too: if it were sent again, it could see that write.
             case RunOutcome.Lost when item < handle.Unrepeatable:
                 return UnknownOutcome(handle);
             // Each later command for the leader would wait as long again.
@@ -128,6 +130,17 @@ internal sealed class RemoteReplies(CallStatistics statistics, Leadership leader
             default:
                 return default;
         }
+    }
+
+    private static bool IsReadAtLeader(
+        CommandBatch batch, SessionHandle handle, int item, PipelinedTransaction? transaction)
+    {
+        if (handle.Target != Target.Leader)
+            return false;
+        var isLost = handle.Outcome == RunOutcome.Lost || handle.Replies[^1].Span.SequenceEqual(LeaderLost);
+        if (transaction is { } whole)
+            return isLost && !whole.MayWrite;
+        return isLost && batch.SpecAt(handle.Items[item])!.Has(CommandFlags.ReadOnly);
     }
 
     private float? ShareOfRoundTrip(SessionHandle handle)

@@ -4,8 +4,8 @@ using KvStore.Serving.Forwarding.Links;
 namespace KvStore.Serving.Forwarding.Caller;
 
 /// <summary>
-/// Requests for a round that may have been committed without a reply. Each is sent again, unchanged, to the next leader
-/// of its group, which answers from its receipts or else runs it. Its connection goes on waiting meanwhile.
+/// Requests that may have run without a reply. Each is sent again, unchanged, to the next leader of its group, which
+/// answers from its <see cref="Callee.Receipts"/> or else runs it. Its connection goes on waiting meanwhile.
 /// </summary>
 internal sealed class Repeats(Replica replica, NodeChooser nodes, OutgoingLinks links, RequestWriter writer)
 {
@@ -56,6 +56,7 @@ internal sealed class Repeats(Replica replica, NodeChooser nodes, OutgoingLinks 
             return true;
         }
 
+        // As for a round, this node may be that leader.
         if (nodes.LeaderOf(handle.Link.Group, Target.Round) is not { } leader)
             return false;
         links.To(leader, handle.Link.Group).Attach(handle);

@@ -53,8 +53,8 @@ internal sealed class RequestWriter(
         var to = transport.BeginFrame(FrameKind.Run, handle.Id);
         _start = to.Length;
         to.Byte((byte)flags);
-        if (handle.Target == Target.Round)
-            WriteRound(to, handle);
+        if (handle.NeedsReceipt)
+            WriteReceipt(to, handle);
         WriteDatabase(to, handle, in context);
         WriteLevels(to, LevelsFor(handle), isScanning: handle.Target == Target.Cursor);
         to.Int64(++handle.Client.Requests);
@@ -143,12 +143,13 @@ internal sealed class RequestWriter(
 
     public void End()
     {
-        if (_handle.Target == Target.Round)
+        if (_handle.NeedsReceipt)
         {
             var request = transport.Frame.Bytes[_start..];
-            request[RequestFormat.RoundOffset] = (byte)_handle.Level;
+            var level = _handle.Target == Target.Round ? _handle.Level : ConsistencyLevel.Leader;
+            request[RequestFormat.LevelAt] = (byte)level;
             var writes = _handle.Unrepeatable > 0;
-            request[RequestFormat.RoundOffset + 1] = Convert.ToByte(writes);
+            request[RequestFormat.MayWriteAt] = Convert.ToByte(writes);
             _handle.Request = writes ? request.ToArray() : null;
         }
 
@@ -161,14 +162,19 @@ internal sealed class RequestWriter(
         _tracked.Clear();
     }
 
-    /// <summary>Sends a request for a round again, to the session that its handle has now.</summary>
+    /// <summary>Sends a request with a receipt again, to the session that its handle has now.</summary>
     public void Repeat(SessionHandle handle)
     {
         WriteClient(handle);
         WriteTracking(handle, isLate: true);
         var request = handle.Request.AsSpan();
-        request[RequestFormat.RoundOffset + 2] = 1;
-        BinaryPrimitives.WriteInt64LittleEndian(request[(RequestFormat.RoundOffset + 3)..], handle.Since ??= 0);
+        request[RequestFormat.IsRepeatAt] = 1;
+        BinaryPrimitives.WriteInt64LittleEndian(request[RequestFormat.SinceAt..], handle.Since ??= 0);
+        if (handle.Target == Target.Leader)
+        {
+            BinaryPrimitives.WriteUInt64LittleEndian(request[RequestFormat.FormerLeaderAt..], handle.FormerLeader.Value);
+            request[RequestFormat.WasBlockedAt] = Convert.ToByte(handle.WasBlocked);
+        }
         transport.BeginFrame(FrameKind.Run, handle.Id).Rest(request);
         transport.EndFrame(handle.Link.Link);
         transport.AppendPosition(handle.Link.Link);
@@ -275,11 +281,13 @@ internal sealed class RequestWriter(
     }
 
     // End and Repeat fill in all but the client.
-    private static void WriteRound(ByteWriter to, SessionHandle handle)
+    private static void WriteReceipt(ByteWriter to, SessionHandle handle)
     {
-        (handle.Level, handle.Since) = (ConsistencyLevel.Quorum, handle.Link.Committed);
+        (handle.Level, handle.Since) = (ConsistencyLevel.Quorum, handle.Link.NumberBefore(handle.Target));
         to.Append(3 + sizeof(long)).Clear();
         to.Int64(handle.Client.Number);
+        if (handle.Target == Target.Leader)
+            to.Append(sizeof(ulong) + 1).Clear();
     }
 
     private void RaiseLevel(ConsistencyLevel level) => _handle.Level = ConsistencyLevels.Stronger(_handle.Level, level);
@@ -312,7 +320,7 @@ internal sealed class RequestWriter(
         return When(ReplyWriter.RelayFormatOf(format) == ReplyFormat.Resp3, RequestFlags.Resp3)
             | When(isTransaction, RequestFlags.Transaction)
             | When(handle.IsForLeader, RequestFlags.ForLeader)
-            | When(handle.Target == Target.Round, RequestFlags.Round)
+            | When(handle.NeedsReceipt, RequestFlags.Receipt)
             | When(tracksReads, RequestFlags.TracksReads);
     }
 

@@ -1,3 +1,4 @@
+using KvStore.Core;
 using KvStore.Core.Flow;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Slots;
@@ -98,11 +99,20 @@ internal sealed class SessionHandle(ClientRoutes client, Target target)
     /// <summary>The level of a request for a round.</summary>
     public ConsistencyLevel Level { get; set; }
 
-    /// <summary>The bytes of a request for a round that must not run twice, until it is answered.</summary>
+    /// <summary>The bytes of a request that has a receipt and must not run twice, until it is answered.</summary>
     public byte[]? Request { get; set; }
 
-    /// <summary>A committed number up to which that request is in no entry; null until the link has said one.</summary>
+    /// <summary>
+    /// A number up to which that request has not run: of the commits for a round, and otherwise of the leader. Null until
+    /// the link has said one.
+    /// </summary>
     public long? Since { get; set; }
+
+    /// <summary>While a request at level leader is in doubt: the node that may have run it.</summary>
+    public IncarnationId FormerLeader { get; set; }
+
+    /// <summary>True if that node had it in its queues.</summary>
+    public bool WasBlocked { get; set; }
 
     /// <summary>How often that request has been in doubt, since a leader last said that it is blocked.</summary>
     public int Repeats { get; set; }
@@ -134,6 +144,9 @@ internal sealed class SessionHandle(ClientRoutes client, Target target)
     /// <summary>True if its requests are for the leader, in a round or not.</summary>
     public bool IsForLeader => Target is Target.Leader or Target.Round;
 
+    /// <summary>True if a request that is sent now has the fields for a receipt.</summary>
+    public bool NeedsReceipt => Target == Target.Round || (Target == Target.Leader && Link.HasLeaderReceipts);
+
     /// <summary>True while its request has not ended.</summary>
     public bool IsInFlight => Outcome is null;
 
@@ -143,14 +156,15 @@ internal sealed class SessionHandle(ClientRoutes client, Target target)
     /// <summary>True if its request has ended, and the commands without a reply may have run.</summary>
     public bool MayHaveRun => Outcome is RunOutcome.Lost or RunOutcome.Failed;
 
+    /// <summary>The commands that have their own reply. The last reply of a failed request is for all the rest.</summary>
+    public int Answered => Outcome == RunOutcome.Failed ? Replies.Count - 1 : Replies.Count;
+
     /// <summary>Whether a command of its ended request is admitted again, although it may have run.</summary>
     /// <param name="command">Its place in the request.</param>
     public bool IsRepeated(int command)
     {
         if (Outcome == RunOutcome.Ran || command >= MayRepeat.Count)
             return false;
-        // The last reply of a failed request is not that of one command.
-        var answered = Outcome == RunOutcome.Failed ? Replies.Count - 1 : Replies.Count;
-        return command >= answered && MayRepeat[command];
+        return command >= Answered && MayRepeat[command];
     }
 }

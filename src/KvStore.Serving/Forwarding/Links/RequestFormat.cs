@@ -28,8 +28,8 @@ internal enum RequestFlags : byte
     /// <summary>The connection tracks the keys that it reads.</summary>
     TracksReads = 8,
 
-    /// <summary>It runs in a round of consensus, and has the fields for that.</summary>
-    Round = 16,
+    /// <summary>It has the fields for a receipt: in a round, or from protocol 20 on at level leader.</summary>
+    Receipt = 16,
 
     /// <summary>It is a part of a command on all keys, and has the region that the group must serve.</summary>
     Region = 32,
@@ -44,9 +44,9 @@ internal enum RequestFlags : byte
 /// <summary>
 /// A request to a remote session. Lengths and counts have 4 bytes.
 /// <code>
-/// request  flags 1, [round], database, levels 3, number 8, watch 8, [region], [doubt], [writes], commands
+/// request  flags 1, [receipt], database, levels 3, number 8, watch 8, [region], [doubt], [writes], commands
 /// database number 1, or from protocol 18 on: 63, number 2, the caller's count of databases 2
-/// round    level 1, may-write 1, is-repeat 1, since 8, client 8
+/// receipt  level 1, may-write 1, is-repeat 1, since 8, client 8, and at level leader: former leader 8, was-blocked 1
 /// client   address, user block, rules block; a frame of its own
 /// doubt    group, leader 8, number 8
 /// command  count, argument blocks
@@ -54,13 +54,13 @@ internal enum RequestFlags : byte
 /// </code>
 /// The watch is the number of the connection's last WATCH on any node, or 0 if it watches nothing. The user's rules
 /// travel along, because a user in a node's configuration may differ between nodes; they are empty for a user who may
-/// do everything. A request without commands is a read barrier. A repeated request was not committed up to the number
+/// do everything. A request without commands is a read barrier. A repeated request has not run up to the number
 /// <c>since</c>.
 /// </summary>
 internal static class RequestFormat
 {
-    /// <summary>Where the level stands in a request for a round.</summary>
-    public const int RoundOffset = 1;
+    /// <summary>The places of a receipt's fields in a request.</summary>
+    public const int LevelAt = 1, MayWriteAt = 2, IsRepeatAt = 3, SinceAt = 4, FormerLeaderAt = 20, WasBlockedAt = 28;
 
     /// <summary>Added to the database under CLIENT NO-TOUCH.</summary>
     public const int IgnoresUses = 0x80;

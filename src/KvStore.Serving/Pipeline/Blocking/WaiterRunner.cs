@@ -135,7 +135,10 @@ internal sealed class WaiterRunner(
         {
             var context = executor.ContextFor(waiter.Session, Reply) with { Spec = spec };
             context.Point(ArgumentsFor(waiter, key));
+            var receipts = waiter.Session.Remote?.Receipts;
+            receipts?.BeginRun();
             executor.CallBlocking(ref context);
+            receipts?.EndServing(_output.Written);
         }
         else
         {

@@ -1,17 +1,19 @@
+using System.Buffers.Binary;
 using KvStore.Core.Binary;
 
 namespace KvStore.Core.Replication.Messages;
 
 /// <summary>
-/// The definitions that a request has changed, in its entry of consensus, from protocol 17 on. It is a receipt of no
-/// caller. Unlike a <see cref="RegistryDecision"/>, it is never the entry's last record.
+/// The definitions that a request has changed, in its entry of consensus from protocol 17 on, and among a leader's
+/// mutations from protocol 20 on. It is a receipt of no caller. Unlike a <see cref="RegistryDecision"/>, it is never a
+/// committed entry's last record.
 /// <code>zero 8, head 4 + bytes, tree of indexes</code>
 /// </summary>
-internal static class DefinitionRecord
+public static class DefinitionRecord
 {
     private const ulong NoCaller = 0;
 
-    public static byte[] Encode(DefinitionSet changes)
+    internal static byte[] Encode(DefinitionSet changes)
     {
         var to = new ByteWriter();
         to.UInt64(NoCaller);
@@ -20,8 +22,25 @@ internal static class DefinitionRecord
         return to.ToArray();
     }
 
+    /// <summary>False for the receipts of requests.</summary>
+    public static bool Begins(ReadOnlySpan<byte> value) =>
+        BinaryPrimitives.TryReadUInt64LittleEndian(value, out var caller) && caller == NoCaller;
+
+    /// <summary>The last change of each index in a message.</summary>
+    internal static IndexTree IndexesIn(Mutations message)
+    {
+        var changes = IndexTree.Empty;
+        for (var rest = message.Records.Span; !rest.IsEmpty;)
+        {
+            var record = EntryRecord.Read(ref rest, message.Origin);
+            if (record.Kind == RecordKind.Receipt && Begins(record.Value))
+                changes = changes.Merge(Read(record.Value).IndexTree);
+        }
+        return changes;
+    }
+
     /// <summary>Ignores a malformed record, because a committed entry must be applied in any case.</summary>
-    public static DefinitionSet Read(ReadOnlySpan<byte> value)
+    internal static DefinitionSet Read(ReadOnlySpan<byte> value)
     {
         try
         {

@@ -9,5 +9,5 @@ namespace KvStore.Core.Replication.Messages;
 public sealed record RelayedStatus(IncarnationId Replica, ReplicaStatus Status) : PeerMessage
 {
     /// <inheritdoc/>
-    public override byte SinceProtocol => ProtocolVersion.LastingFaults;
+    public override byte SinceProtocol => Math.Max(ProtocolVersion.LastingFaults, Status.SinceProtocol);
 }

@@ -83,4 +83,10 @@ public sealed record ReplicaStatus(
 
     /// <summary>Its protocol versions.</summary>
     public ProtocolReport Protocol { get; init; }
+
+    /// <summary>The boundaries that it knows.</summary>
+    public IReadOnlyList<Boundary> Boundaries { get; init; } = [];
+
+    /// <inheritdoc/>
+    public override byte SinceProtocol => Boundaries.Count > 0 ? Capability.Boundaries.Since : base.SinceProtocol;
 }

@@ -198,6 +198,12 @@ public readonly record struct Capability(byte Since)
     /// <summary>A replica that has stopped loading asks its peers for their size. Before, it guesses.</summary>
     public static Capability DataSizes => new(ProtocolVersion.OneCapacity);
 
+    /// <summary>
+    /// A successor records where a lost leader's writes end, and answers forwarded writes from their receipts. Before,
+    /// those get TIMEOUT, and the leader's last writes merge when it returns.
+    /// </summary>
+    public static Capability Boundaries => new(ProtocolVersion.OneCapacity);
+
     /// <summary>Whether a version has it.</summary>
     public bool IsIn(long protocol) => protocol >= Since;
 }

@@ -24,7 +24,7 @@ public static class ProtocolVersion
     /// <summary>Adds exact numbers in JSON, the ACL rule of level default, and conditions of KVDATA PUBLISH.</summary>
     public const byte SafeTogether = 19;
 
-    /// <summary>Adds the room left on a disk, <see cref="RoomsItem"/> and <see cref="DataSize"/>.</summary>
+    /// <summary>Adds the rooms and sizes of nodes, and the <see cref="Boundary"/> of a lost leader.</summary>
     public const byte OneCapacity = 20;
 
     /// <summary>The oldest version that this build speaks. It is active until a cluster agrees on another.</summary>

@@ -1,0 +1,144 @@
+using KvStore.Core.Slots;
+using KvStore.Core.Storage;
+
+namespace KvStore.Core.Replication.AntiEntropy;
+
+// A lost leader's writes beyond its boundary have overwritten their keys, so only a peer can undo them, as pg_rewind
+// does with blocks. A sync session finds those keys, since their slots differ. It then runs under three further rules:
+//
+// * An entry of the donor replaces a dropped one, whatever their versions.
+// * A dropped entry for which the donor has nothing is removed, once the donor has listed its slot.
+// * An absent entry is taken even if it is older than the collected tombstones, since a dropped write may have covered
+//   it. The donor has all those deletions, so none of its values is a deleted one.
+//
+// So a key keeps its dropped value until the right one is here. A removal may uncover further differences, and sessions
+// repeat until one removes nothing. Each step is logged, and a restart goes on from there.
+
+/// <summary>Drops the writes that <see cref="ReplicaStage.Truncation"/> names, and takes their keys from a peer.</summary>
+internal sealed class Truncation(ReplicaContext context, Contents contents, Origins origins)
+{
+    /// <summary>Keeps a log item small, however many entries a partition loses.</summary>
+    private const int MaxNamesPerItem = 1024;
+
+    private const int EntriesPerStep = 1024;
+
+    private bool _hasRemoved;
+
+    public bool IsRunning => context.Stage.Truncation is not null;
+
+    private Keyspace Keyspace => contents.Keyspace;
+
+    // Once the boundary is lifted, a donor may have those writes too. What was removed must still come back.
+    private TruncationItem? Dropped =>
+        context.Stage.Truncation is { } running && origins.Boundaries.IsRecorded(running.Origin) ? running : null;
+
+    public bool Drops(in EntryView entry) => Dropped?.Drops(entry.Version.Incarnation, entry.WrittenClock) == true;
+
+    /// <summary>A donor has answered, and can replace what a dropped flush has removed.</summary>
+    public void UndoFlush()
+    {
+        if (Dropped is { } dropped && DropsFlush(dropped))
+            Log(dropped);
+    }
+
+    /// <summary>Removes the dropped entries that would win over a donor's.</summary>
+    public void MakeWayFor(ReadOnlySpan<byte> records)
+    {
+        if (!IsRunning)
+            return;
+        var names = new List<byte[]>();
+        foreach (var record in new SingleRecords(records, IncarnationId.None))
+        {
+            AddIfDropped(record.Key, names);
+            // A key's own entry covers its older members.
+            if (StorageKey.NamesMember(record.Key))
+                AddIfDropped(StorageKey.Parse(record.Key).Owner.ToArray(), names);
+        }
+        Remove(names);
+    }
+
+    /// <summary>Removes the dropped entries that are left in some slots, whose entries the donor has listed.</summary>
+    public void Sweep(int partition, SlotSet slots)
+    {
+        if (!IsRunning)
+            return;
+        var (found, cursor) = (new DroppedNames(this), 0UL);
+        do
+            cursor = Keyspace.ScanSlots(partition, slots, cursor, EntriesPerStep, ref found);
+        while (cursor != 0);
+        Remove(found.Names);
+    }
+
+    /// <summary>Ends the truncation if a complete session has found nothing more to remove.</summary>
+    public void OnCompleted(SyncSession session)
+    {
+        var isLast = !_hasRemoved && !session.IsPartial;
+        _hasRemoved = false;
+        if (isLast && context.Stage.Truncation is { } running)
+            Log(running with { IsLast = true });
+    }
+
+    /// <summary>Carries out a step, now or from the log.</summary>
+    public void Apply(TruncationItem step)
+    {
+        if (DropsFlush(step))
+            Keyspace.ForgetFlush();
+        foreach (var name in step.Names)
+        {
+            if (Keyspace.TryGet(name, out var entry) && step.Drops(entry.Version.Incarnation, entry.WrittenClock))
+                Keyspace.Remove(name);
+        }
+        // Its claims may cover what was removed.
+        contents.IsSnapshotVoid = true;
+        if (!context.Stage.IsComplete)
+            return;
+        if (step.IsLast)
+        {
+            End(step);
+            return;
+        }
+        context.Stage.BeginTruncation(step with { Names = [] });
+        context.Stage.IsPartlyTruncated = true;
+    }
+
+    private void End(TruncationItem step)
+    {
+        origins.Of(step.Origin).Truncate(step.End);
+        context.Durability.Forget();
+        context.Stage.EndTruncation();
+        Keyspace.Changes.Report(ChangeKind.Damaged);
+    }
+
+    private bool DropsFlush(TruncationItem step) =>
+        step.Drops(Keyspace.FlushVersion.Incarnation, Keyspace.FlushVersion.Clock);
+
+    private void AddIfDropped(ReadOnlySpan<byte> name, List<byte[]> names)
+    {
+        if (Keyspace.TryGet(name, out var entry) && Drops(entry))
+            names.Add(name.ToArray());
+    }
+
+    private void Remove(List<byte[]> names)
+    {
+        foreach (var some in names.Chunk(MaxNamesPerItem))
+            Log(Dropped! with { Names = some });
+    }
+
+    private void Log(TruncationItem step)
+    {
+        _hasRemoved = !step.IsLast;
+        context.Outbox.Persist(step);
+        Apply(step);
+    }
+
+    private readonly struct DroppedNames(Truncation truncation) : IEntryVisitor
+    {
+        public List<byte[]> Names { get; } = [];
+
+        public void Visit(ReadOnlySpan<byte> key, in EntryView entry)
+        {
+            if (truncation.Drops(entry))
+                Names.Add(key.ToArray());
+        }
+    }
+}

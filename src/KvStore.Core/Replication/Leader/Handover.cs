@@ -1,0 +1,116 @@
+namespace KvStore.Core.Replication.Leader;
+
+/// <summary>
+/// Proposes and records the boundary of a leader that was lost, as the head of Boundaries.cs describes. A claimant
+/// calls <see cref="Advance"/> and <see cref="Conclude"/>; its followers call <see cref="Answer"/>.
+/// </summary>
+internal sealed class Handover(ReplicaContext context, Peers peers, MutationStream stream)
+{
+    // The last active leader, and the claimants that this replica has followed since.
+    private readonly List<Peer> _leaders = [];
+    private long _proposedMs;
+
+    private Boundaries Boundaries => stream.Origins.Boundaries;
+
+    private IEnumerable<Boundary> Proposals => Boundaries.All.Where(IsProposal);
+
+    /// <summary>Takes the proposals of the claimant that this replica follows. Its next status answers them.</summary>
+    public void Answer(Peer leader)
+    {
+        if (leader.Leader.IsActive)
+            _leaders.RemoveAll(other => other != leader);
+        if (!_leaders.Contains(leader))
+            _leaders.Add(leader);
+        Adopt(leader);
+        // Their claimant has stepped down.
+        if (leader.Leader.IsActive && leader.Status!.Leader.IsActive)
+            Proposals.ToList().ForEach(Boundaries.Lift);
+    }
+
+    /// <summary>Collects the answers and fetches the writes. True once there is nothing more to wait for.</summary>
+    /// <param name="live">The peers that take part in the election.</param>
+    public bool Advance(List<Peer> live)
+    {
+        foreach (var lost in _leaders.Except(live))
+            Propose(lost, live);
+        live.ForEach(Adopt);
+        var open = Proposals.Where(proposal => MayRecord(proposal.Origin, live) && !IsComplete(proposal)).ToList();
+        foreach (var proposal in open)
+            stream.Causality.Fetch(new VersionVector([new(proposal.Origin, proposal.End)]));
+        // A gap that no replica can fill must not hold commands up.
+        return open.Count == 0 || context.RunningMs - _proposedMs >= context.Times.TimeoutMs;
+    }
+
+    /// <summary>Records the proposals that are complete, and lifts the others. The first command may follow.</summary>
+    public void Conclude(List<Peer> live)
+    {
+        foreach (var proposal in Proposals.ToList())
+        {
+            if (MayRecord(proposal.Origin, live) && IsComplete(proposal))
+                Record(proposal);
+            else
+                Boundaries.Lift(proposal);
+        }
+        _leaders.Clear();
+    }
+
+    private static bool IsProposal(Boundary boundary) => boundary.Phase == BoundaryPhase.Proposed;
+
+    private void Propose(Peer lost, List<Peer> live)
+    {
+        var last = Boundaries.Of(lost.Replica);
+        if (!stream.CopyWait.HasBoundaries || last is { Phase: not BoundaryPhase.Lifted })
+            return;
+        if (!MayRecord(lost.Replica, live))
+            return;
+        _proposedMs = context.RunningMs;
+        Take(new(lost.Replica, (last?.Round ?? 0) + 1, BoundaryPhase.Proposed, default, context.NowMs));
+    }
+
+    private void Adopt(Peer peer)
+    {
+        foreach (var proposal in peer.Status!.Boundaries.Where(IsProposal))
+            Take(proposal);
+    }
+
+    private void Take(Boundary proposal)
+    {
+        var number = Math.Max(proposal.End.Number, stream.Origins.HighestOf(proposal.Origin));
+        Boundaries.Merge(proposal with { End = new(number, Clock: 0) });
+    }
+
+    private void Record(Boundary proposal)
+    {
+        var progress = stream.Origins.Of(proposal.Origin);
+        Boundaries.Merge(proposal with
+        {
+            Phase = BoundaryPhase.Recorded,
+            End = new(progress.Applied, progress.Clock),
+            Witnesses = [context.Identity.Incarnation, .. WitnessesOf(proposal.Origin)],
+        });
+    }
+
+    // The leader itself must be out of reach. One that answers follows the claim, and so hands over all its writes.
+    private bool MayRecord(IncarnationId origin, List<Peer> live)
+    {
+        if (origin == context.Identity.Incarnation || live.Exists(peer => peer.Replica == origin))
+            return false;
+        return WitnessesOf(origin).All(witness => live.Exists(peer => peer.Replica == witness));
+    }
+
+    private bool IsComplete(Boundary proposal) =>
+        stream.Origins.AppliedOf(proposal.Origin) >= proposal.End.Number
+        && WitnessesOf(proposal.Origin).All(witness => HasAnswered(peers.Find(witness)!, proposal));
+
+    private bool HasAnswered(Peer witness, Boundary proposal) =>
+        witness.Status!.Leader.Names(context.Identity.Incarnation, context.Leader.Claim)
+        && witness.Status.Boundaries.Any(b => b.Origin == proposal.Origin && b.Round == proposal.Round);
+
+    // The next process of the lost leader may have registered already.
+    private IEnumerable<IncarnationId> WitnessesOf(IncarnationId origin)
+    {
+        var store = _leaders.Find(leader => leader.Replica == origin)?.ReplicaId;
+        return peers.Registrations.OtherCopies.Where(entry => entry.Incarnation != origin && entry.ReplicaId != store)
+            .Select(static entry => entry.Incarnation);
+    }
+}

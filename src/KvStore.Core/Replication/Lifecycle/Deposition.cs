@@ -1,0 +1,92 @@
+namespace KvStore.Core.Replication.Lifecycle;
+
+/// <summary>
+/// Decides what becomes of this replica's writes beyond a recorded boundary: it drops them, or lifts the boundary. The
+/// head of Boundaries.cs has the protocol.
+/// </summary>
+/// <remarks>Invariant: a replica does not go on serving writes beyond a boundary that it knows.</remarks>
+internal sealed class Deposition(
+    ReplicaContext context, Peers peers, MutationStream stream, SyncReceiver receiver, Rebuild rebuild)
+{
+    /// <summary>True while a successor may yet record a boundary before an earlier process's last writes.</summary>
+    public bool AwaitsBoundary
+    {
+        get
+        {
+            if (context.CopyPromise is not { Origin: var origin })
+                return false;
+            var live = peers.All.Where(peers.IsLive).ToList();
+            if (live.Count == 0 || live.Exists(static peer => peer.Status!.Leader.IsActive))
+                return false;
+            return live.TrueForAll(peer => peer.Vector[origin].Number < stream.Origins.AppliedOf(origin));
+        }
+    }
+
+    private Boundaries Boundaries => stream.Origins.Boundaries;
+
+    /// <summary>Takes the boundaries of the peers' last statuses, and acts on them.</summary>
+    public void Review()
+    {
+        if (context.Stage.IsRecovering)
+            return;
+        foreach (var peer in peers.All)
+        {
+            if (peer.Status is { Boundaries.Count: > 0 } status && !peers.HasDivergentHistory(peer))
+                Adopt(status);
+        }
+        if (context.Stage is not { IsComplete: true, Truncation: null })
+            return;
+        foreach (var boundary in Boundaries.All)
+        {
+            if (boundary.Phase == BoundaryPhase.Recorded)
+                Heed(boundary);
+        }
+    }
+
+    /// <summary>Keeps the writes that it was to drop, because no peer is left to repair their keys from.</summary>
+    public void KeepWrites()
+    {
+        if (context.Stage.Truncation is not { } truncation)
+            return;
+        if (Boundaries.Of(truncation.Origin) is { } boundary)
+            Boundaries.Lift(boundary);
+        // No vector says what it lacks, so the keyspace must not pass for a complete one of its generation.
+        if (context.Stage.IsPartlyTruncated)
+            context.Stage.Rebuild();
+        context.Stage.EndTruncation();
+    }
+
+    // A proposal is only for its claimant and that one's followers.
+    private void Adopt(ReplicaStatus status)
+    {
+        foreach (var boundary in status.Boundaries.Where(static b => b.Phase != BoundaryPhase.Proposed))
+            Boundaries.Merge(boundary);
+    }
+
+    private void Heed(Boundary boundary)
+    {
+        var tail = stream.Origins.HighestOf(boundary.Origin) - boundary.End.Number;
+        // Only a log that is whole, and that has the promise, can show that.
+        var isUnacknowledged = context.Stage.Salvage is null && stream.CopyWait.IsUnacknowledgedBeyond(boundary);
+        if (tail > 0 && !isUnacknowledged)
+        {
+            Boundaries.Lift(boundary);
+            return;
+        }
+        // Its numbers end at the boundary, and the requests that were sent to it must not run any more.
+        if (boundary.Origin == context.Identity.Incarnation)
+            rebuild.BeginIncarnation();
+        if (tail > 0)
+            BeginTruncation(boundary, tail);
+    }
+
+    private void BeginTruncation(Boundary boundary, long tail)
+    {
+        context.Counters.Truncated += tail;
+        receiver.Abandon();
+        context.Stage.BeginTruncation(new(boundary.Origin, boundary.End, IsLast: false, Names: []));
+        foreach (var message in stream.Backlog.From(boundary.Origin, boundary.End.Number + 1))
+            stream.Definitions.RevokeIndexChanges(message);
+        context.NeedsTick = true;
+    }
+}

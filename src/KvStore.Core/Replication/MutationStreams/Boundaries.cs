@@ -1,0 +1,75 @@
+namespace KvStore.Core.Replication.MutationStreams;
+
+// A leader that fails may have logged writes that no peer received. With CopyWait no client was told of them, and
+// merging them later could undo acknowledged writes: a late pop would remove a job that nobody received. So the
+// successor decides once where they end, as Kafka's leader epochs do. Every status carries the boundaries.
+//
+// 1. Proposed. A claimant that hears every replica but the lost leader proposes a boundary (Handover). Each follower
+//    raises it to what it has of that origin, and takes nothing beyond it.
+// 2. Recorded. Once all have answered and the claimant has fetched their writes, it records the boundary, and runs its
+//    first command. A forwarded request without a receipt up to the boundary has not run, and runs now (Receipts).
+// 3. A replica that has writes beyond a recorded boundary drops them if its log shows that no client was told of them
+//    (Deposition, Truncation).
+// 4. Lifted. Otherwise it has served as the other side of a partition. It lifts the boundary, and the writes merge. A
+//    proposal that cannot be recorded is lifted too.
+//
+// No rule depends on time. A write is dropped only if every process that could have confirmed it is a witness of the
+// boundary, and a witness confirms nothing beyond it.
+
+/// <summary>The last boundary of each lost leader. Those of two replicas merge in any order.</summary>
+internal sealed class Boundaries(ReplicaContext context, Dictionary<IncarnationId, OriginProgress> progress)
+{
+    /// <summary>The writes of a leader that stays away for more failovers than this merge when it returns.</summary>
+    private const int MaxBoundaries = 16;
+
+    /// <summary>Newest first.</summary>
+    public IReadOnlyList<Boundary> All { get; private set; } = [];
+
+    /// <summary>Grows with each change.</summary>
+    public long Changes { get; private set; }
+
+    public Boundary? Of(IncarnationId origin)
+    {
+        for (var i = 0; i < All.Count; i++)
+        {
+            if (All[i].Origin == origin)
+                return All[i];
+        }
+        return null;
+    }
+
+    public bool IsRecorded(IncarnationId origin) => Of(origin) is { Phase: BoundaryPhase.Recorded };
+
+    /// <summary>The last mutation of an origin that this replica may take.</summary>
+    public long LimitOf(IncarnationId origin) =>
+        Of(origin) is { Phase: not BoundaryPhase.Lifted } boundary ? boundary.End.Number : long.MaxValue;
+
+    /// <summary>Whether a replica with this vector has writes that this one must not take.</summary>
+    public bool AreCrossedBy(VersionVector vector) => All.Any(b => vector[b.Origin].Number > LimitOf(b.Origin));
+
+    /// <summary>Takes and logs a boundary, unless a later one is known.</summary>
+    public void Merge(Boundary boundary)
+    {
+        if (!Restore(boundary))
+            return;
+        context.Outbox.PersistNow(new BoundariesItem([boundary]));
+        context.NeedsTick = true;
+    }
+
+    public void Lift(Boundary boundary) => Merge(boundary with { Phase = BoundaryPhase.Lifted, Witnesses = [] });
+
+    /// <summary>As <see cref="Merge"/>, without the log. False if nothing has changed.</summary>
+    public bool Restore(Boundary boundary)
+    {
+        if (Of(boundary.Origin) is { } known && !boundary.Outranks(known))
+            return false;
+        var merged = All.Where(other => other.Origin != boundary.Origin).Append(boundary)
+            .OrderByDescending(static other => (other.AtMs, other.Origin)).Take(MaxBoundaries).ToList();
+        if (merged.SequenceEqual(All))
+            return false;
+        (All, Changes) = (merged, Changes + 1);
+        foreach (var (origin, held) in progress)
+            held.Limit = LimitOf(origin);
+        return true;
+    }
+}

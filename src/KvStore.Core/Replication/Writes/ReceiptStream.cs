@@ -1,0 +1,63 @@
+namespace KvStore.Core.Replication.Writes;
+
+/// <summary>
+/// Puts receipts among a leader's mutations, each in the message that has the writes which it is about. So a successor
+/// that has those writes also knows which request has made them.
+/// </summary>
+public sealed class ReceiptStream
+{
+    private readonly ReplicaContext _context;
+    private readonly MutationStream _stream;
+
+    internal ReceiptStream(ReplicaContext context, MutationStream stream) => (_context, _stream) = (context, stream);
+
+    /// <summary>The number of this replica's last mutation.</summary>
+    public long Last => Pending.Last;
+
+    private PendingMutations Pending => _stream.Origins.Pending;
+
+    // As in WriteScope, earlier mutations must leave most of a message to the next transaction.
+    private bool IsMessageDue =>
+        Pending.Length >= _context.Settings.MessageBytes / 2 || Pending.HasFull || Pending.HasDocument;
+
+    /// <summary>A request begins to run. Its messages now end between its commands.</summary>
+    public void Begin(IRunningRequest request)
+    {
+        EndCommand();
+        _stream.Request = request;
+    }
+
+    /// <summary>One of its commands has its reply.</summary>
+    public void EndCommand()
+    {
+        if (IsMessageDue)
+            _stream.PublishPending();
+    }
+
+    /// <summary>It stops running, and has added its receipt.</summary>
+    public void End()
+    {
+        _stream.Request = null;
+        EndCommand();
+    }
+
+    /// <summary>Queues a receipt.</summary>
+    public void Add(ReadOnlySpan<byte> receipt) =>
+        Pending.Add(EntryRecord.OfReceipt(_context.Reservation.Stamp(), receipt));
+
+    /// <summary>Queues a leader's change of indexes, so that it is kept or dropped with the writes beside it.</summary>
+    /// <param name="before">The definitions before that change.</param>
+    public void AddIndexChanges(DefinitionSet before)
+    {
+        if (_context.Leader.IsActive && _stream.CopyWait is { HasBoundaries: true, HasWitnesses: true })
+            Add(DefinitionRecord.Encode(_stream.Definitions.Current.ChangesSince(before)));
+    }
+
+    /// <summary>The latest messages of an origin that are kept without a gap, oldest first.</summary>
+    public List<Mutations> RecentOf(IncarnationId origin)
+    {
+        if (origin == _context.Identity.Incarnation)
+            _stream.PublishPending();
+        return _stream.Backlog.EndingAt(origin, _stream.Origins.AppliedOf(origin));
+    }
+}
