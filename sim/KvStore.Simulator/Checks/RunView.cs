@@ -109,6 +109,14 @@ internal sealed class RunView(
             .Where(map => map?.Lineage == own.Lineage).Append(own).MaxBy(static map => map!.Epoch)!;
     }
 
+    /// <summary>The failure of an operation's own node that it overlaps; null if that node was a survivor.</summary>
+    public Outage? OutageDuring(ClientOperation operation) => cluster.Machines[operation.Machine].Outages
+        .Find(outage => operation.Call <= outage.Until && outage.From <= (operation.Return ?? Now));
+
+    /// <summary>At the default levels, a failed node reads its own data while it has no leader.</summary>
+    public bool MayReadStale(ClientOperation operation) =>
+        plan.Workload.HasDefaultLevels && OutageDuring(operation) is not null;
+
     public bool Includes(Machine machine) => Group is null || machine.Group == Group;
 
     public RunView Of(string group) => Groups.First(view => (view.Group ?? group) == group);

@@ -19,6 +19,9 @@ internal sealed class ClientHistory(EventQueue queue, Trace trace)
     /// <summary>Called when an operation has been answered, or given up.</summary>
     public Action<ClientOperation>? Returned { get; set; }
 
+    /// <summary>The first reply that came when its client awaited none; null if there was none.</summary>
+    public Reply? SurplusReply { get; set; }
+
     /// <summary>A number for a connection.</summary>
     public long NextConnection() => ++_connections;
 

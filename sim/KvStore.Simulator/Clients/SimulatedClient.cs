@@ -64,7 +64,7 @@ internal sealed class SimulatedClient(
         var output = new ArrayBufferWriter<byte>();
         Write(round, output);
         if (plan is { Pipelines: true, UsesLeader: true, IsWeak: false, TakesLocks: false, Renews: false }
-            && round.MayBeJoined && random.Next(2) == 0)
+            && !plan.ChangesIndexes && round.MayBeJoined && random.Next(2) == 0)
         {
             foreach (var later in workload.DrawPipeline(number, _machine!.Clock.NowMs, plan))
                 Write(later, output);
@@ -148,8 +148,13 @@ internal sealed class SimulatedClient(
 
     private void OnReply(Reply reply)
     {
+        if (_waiting.Count == 0)
+        {
+            history.SurplusReply ??= reply;
+            return;
+        }
         IReadOnlyList<Reply>? answers = [reply];
-        if (_waiting.Count == 0 || _expected.Peek()?.TryComplete(reply, out answers) == false)
+        if (_expected.Peek()?.TryComplete(reply, out answers) == false)
             return;
         _expected.Dequeue();
         foreach (var answer in answers!)

@@ -24,6 +24,8 @@ internal sealed class Workload(WorkloadPlan plan, Random random)
 
     private MultiKeyCommands MultiKey => field ??= new(_ingredients);
 
+    private IndexCommands Indexes => field ??= new(_ingredients, plan.FlushRarity);
+
     /// <summary>The next round of a client at level leader or above.</summary>
     public Round DrawRound(int client, long nowMs, WorkloadPlan own)
     {
@@ -32,6 +34,8 @@ internal sealed class Workload(WorkloadPlan plan, Random random)
             return Locks.DrawRound();
         if (own.Renews)
             return Renewals.DrawRound();
+        if (own.ChangesIndexes)
+            return Indexes.DrawRound();
         if (DrawsDocument())
             return new(RoundKind.Pipeline, [DocumentCommands.Draw(_ingredients), DocumentCommands.Draw(_ingredients)]);
         if (plan.HasWeakClients && random.Next(own.IsWeak ? 2 : 8) == 0)

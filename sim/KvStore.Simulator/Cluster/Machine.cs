@@ -69,6 +69,9 @@ internal sealed class Machine(int index, MachineClock clock, SimulatedDisk? disk
     /// <summary>When its last death or isolation as the leader ends; null if there was none.</summary>
     public TimeSpan? FailedUntil { get; set; }
 
+    /// <summary>Its failures in a run with single losses, in the order of time.</summary>
+    public List<Outage> Outages { get; } = [];
+
     /// <summary>When the last pause of an earlier process ended, if only with its death.</summary>
     public TimeSpan EarlierPauseEnd { get; set; }
 

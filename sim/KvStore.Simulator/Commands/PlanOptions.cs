@@ -14,8 +14,8 @@ namespace KvStore.Simulator.Commands;
 // * --calm still delays, duplicates and reorders messages, and with --leader it has rolling restarts and handovers.
 //   Once the cluster has formed, TIMEOUT, NOLEADER, NOQUORUM and LOADING are violations.
 // * --resets has handovers, resets of up to 400 ms, and up to 10 % loss on all links.
-// * --losses uses groups of three or five. One node at a time loses its links and dies, and returns with its disk or
-//   without it.
+// * --losses uses groups of two, three or five, all of them voters, with wait-for-majority. One node at a time freezes,
+//   or loses its links and dies, and returns with its disk or without it. Clients also use a bank and search indexes.
 // * --groups has one to three nodes in each group.
 // * --chunks checks each place of a large string like a key. It does not combine with --collections.
 // * --bulk lowers the thresholds for runs, JSON patches and messages in parts.
@@ -78,7 +78,7 @@ internal sealed class PlanOptions
         new("--copies") { Description = "Replies wait until a second node has logged their writes." };
 
     private readonly Option<bool> _losses =
-        new("--losses") { Description = "With --leader or --collections: --copies, and one lost node at a time." };
+        new("--losses") { Description = "With --leader or --collections: --copies, and one failed node at a time." };
 
     private readonly Option<bool> _recoveries =
         new("--recoveries") { Description = "Faults during takeovers, loads, merges, repairs and changes of voters." };
@@ -173,7 +173,7 @@ internal sealed class PlanOptions
         plan = parsed.GetValue(_resets) ? BadLinksPlan.Of(plan) : plan;
         plan = parsed.GetValue(_recoveries) ? RecoveryPlan.Of(plan) : plan;
         plan = parsed.GetValue(_copies) ? OneCopyPlan.Of(plan) : plan;
-        plan = parsed.GetValue(_losses) ? OneCopyPlan.WithLosses(plan) : plan;
+        plan = parsed.GetValue(_losses) ? OneCopyPlan.WithLosses(plan, parsed.GetValue(_nodes)) : plan;
         plan = parsed.GetValue(_resizes) ? GrowthPlan.WithResizes(plan) : plan;
         plan = parsed.GetValue(_mishaps) ? GrowthPlan.WithMishap(plan) : plan;
         if (parsed.GetValue(_chunks))

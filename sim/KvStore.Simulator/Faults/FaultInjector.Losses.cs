@@ -6,7 +6,7 @@ using KvStore.Simulator.Plans;
 
 namespace KvStore.Simulator.Faults;
 
-/// <content>The loss of one node, whose last messages reach only some of its peers.</content>
+/// <content>The loss or freeze of one node, whose last messages reach only some of its peers.</content>
 internal sealed partial class FaultInjector
 {
     /// <summary>Its links fail one after another within this time, which is far below the leader timeout.</summary>
@@ -18,9 +18,14 @@ internal sealed partial class FaultInjector
 
     private bool _isDying;
 
+    // A node that was away only briefly, or is frozen, may look healthy before it has returned.
+    private bool _awaitsReturn;
+
+    private Outages Outages => field ??= new(cluster, queue, () => IsHealthy);
+
     private bool LoseNode(Fault fault, Machine machine)
     {
-        if (_isDying || !IsHealthy)
+        if (_isDying || !IsHealthy || (_awaitsReturn && Outages.IsOneOpen))
             return false;
         // The loss of a disk is over once its replica is forgotten, and the new one votes.
         if (cluster.Machines.FirstOrDefault(KnowsAbsentReplica) is { } knower)
@@ -30,9 +35,46 @@ internal sealed partial class FaultInjector
         var random = new Random(fault.Value);
         var victim = random.Next(4) == 0 ? machine : LeaderOf(machine.Group) ?? machine;
         // A value of 1 leaves the clock of a machine without power running.
-        var ending = fault with { Kind = Endings[random.Next(Endings.Length)], Value = 1 };
+        var ending = fault with { Kind = EndingOf(fault, random), Value = 1 };
         if (!IsWithinModel(ending, victim))
             return false;
+        _awaitsReturn = fault.Kind != FaultKind.LoseNode;
+        Outages.Begin(victim, backAt: queue.Now + TimeSpan.FromMilliseconds(DyingMs) + fault.Duration);
+        if (ending.Kind == FaultKind.Pause)
+            Freeze(ending, victim, random);
+        else
+            Die(ending, victim, random);
+        return true;
+    }
+
+    private static FaultKind EndingOf(Fault fault, Random random) => fault.Kind switch
+    {
+        FaultKind.FreezeNode => FaultKind.Pause,
+        FaultKind.BounceNode => FaultKind.Kill,
+        _ => Endings[random.Next(Endings.Length)],
+    };
+
+    private void Freeze(Fault pause, Machine victim, Random random)
+    {
+        var dying = TimeSpan.FromMilliseconds(DyingMs);
+        var resumesAt = queue.Now + dying + pause.Duration;
+        // When the whole machine freezes, its last messages stay in its kernel until it resumes.
+        var holdsMessages = random.Next(2) == 0;
+        foreach (var other in cluster.Machines.Where(other => holdsMessages && other != victim))
+        {
+            var delay = TimeSpan.FromMilliseconds(random.Next(DyingMs));
+            queue.After(delay, () => cluster.Network.Clog(victim.Name, other.Name, resumesAt));
+        }
+        queue.After(dying, () =>
+        {
+            if (trace.IsRead)
+                trace.Say("FAULT", FaultText.Of(pause, victim.Index, victim.Index));
+            Machines.Pause(pause, victim);
+        });
+    }
+
+    private void Die(Fault ending, Machine victim, Random random)
+    {
         var (stillHears, isNoticed) = (random.Next(2) == 0, random.Next(2) == 0);
         // The kernel of a killed process goes on sending, so its last messages may arrive when the network heals.
         var lateMs = ending.Kind == FaultKind.Kill && !isNoticed ? random.Next(DyingMs, LatestArrivalMs) : 0;
@@ -49,7 +91,6 @@ internal sealed partial class FaultInjector
         }
         _isDying = true;
         queue.After(TimeSpan.FromMilliseconds(DyingMs), () => End(ending, victim, isNoticed));
-        return true;
     }
 
     private static bool KnowsAbsentReplica(Machine machine) =>
@@ -74,6 +115,11 @@ internal sealed partial class FaultInjector
         foreach (var peer in cluster.Running.Where(_ => isNoticed))
             peer.Process!.Store.Tell(stopped, ActorRefs.NoSender);
         _isDying = false;
-        queue.After(ending.Duration, cluster.Network.MendAll);
+        queue.After(ending.Duration, () =>
+        {
+            cluster.Network.MendAll();
+            if (plan.ReconnectsAfterLoss)
+                cluster.Network.Reconnect(victim.Name);
+        });
     }
 }

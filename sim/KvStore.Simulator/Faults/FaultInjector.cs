@@ -227,7 +227,7 @@ internal sealed partial class FaultInjector(
         FaultKind.DelayRenewal => new RenewalDelays(plan, cluster, queue, Inject).Await(fault),
         FaultKind.FailInMove => Rebalances.Await(fault),
         FaultKind.Loss => Partitions.Lose(fault),
-        FaultKind.LoseNode => LoseNode(fault, machine),
+        FaultKind.LoseNode or FaultKind.BounceNode or FaultKind.FreezeNode => LoseNode(fault, machine),
         _ => Partitions.Divide(fault, machine, other),
     };
 

@@ -90,6 +90,13 @@ internal sealed class SimulatedNetwork(EventQueue queue, Random random, Trace tr
         }
     }
 
+    /// <summary>A machine opens new connections, whose messages do not wait for its earlier ones.</summary>
+    public void Reconnect(string from)
+    {
+        foreach (var (_, way) in _ways.Where(pair => pair.Key.From == from))
+            way.ForgetArrivals();
+    }
+
     /// <summary>A process listens. One that did so before it at that address is not reached any more.</summary>
     internal void Listen(Address address, SimulatedTransport transport) => _listening[address] = transport;
 
@@ -227,6 +234,8 @@ internal sealed class SimulatedNetwork(EventQueue queue, Random random, Trace tr
 
         public ref TimeSpan LastArrival(Channel channel) =>
             ref channel == Channel.Data ? ref _lastData : ref _lastControl;
+
+        public void ForgetArrivals() => (_lastData, _lastControl) = (TimeSpan.Zero, TimeSpan.Zero);
     }
 }
 

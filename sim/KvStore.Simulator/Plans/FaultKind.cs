@@ -206,6 +206,12 @@ internal enum FaultKind
     /// with its disk or without.
     /// </summary>
     LoseNode,
+
+    /// <summary>As <see cref="LoseNode"/>, but the node is always killed, and returns within a second.</summary>
+    BounceNode,
+
+    /// <summary>If all nodes serve, one is paused for the duration, usually the leader.</summary>
+    FreezeNode,
 }
 
 /// <summary>One fault of a schedule.</summary>

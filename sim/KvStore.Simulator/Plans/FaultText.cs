@@ -30,6 +30,8 @@ internal static class FaultText
             FaultKind.Reset => $"reset the connections between {a} and {b} for {time}",
             FaultKind.Loss => $"all links lose {fault.Value} % of the messages",
             FaultKind.LoseNode => $"cut off and end the leader or {a}, start it after {time}",
+            FaultKind.BounceNode => $"cut off and kill the leader or {a}, start it after {time}",
+            FaultKind.FreezeNode => $"freeze the leader or {a} for {time}",
             FaultKind.Clog => $"what {a} sends {b} arrives after {time}",
             FaultKind.DiskFull => $"the disk of {a} is full for {time}",
             FaultKind.DiskStall => $"the disk of {a} answers nothing for {time}",

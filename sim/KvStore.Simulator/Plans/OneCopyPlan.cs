@@ -15,11 +15,19 @@ internal static class OneCopyPlan
 
     public static RunPlan Of(RunPlan plan) => plan with { Replica = plan.Replica with { WaitsForCopy = true } };
 
-    /// <summary>The only faults are losses of one node at a time, in one or two groups of three or five.</summary>
-    public static RunPlan WithLosses(RunPlan plan)
+    /// <summary>The only faults are losses of one node at a time, in one or two groups.</summary>
+    /// <param name="plan">A plan at level leader or above.</param>
+    /// <param name="nodes">The nodes of all groups; null to draw groups of two, three or five.</param>
+    public static RunPlan WithLosses(RunPlan plan, int? nodes = null)
     {
-        var random = new Streams(plan.Seed).Losses;
+        var streams = new Streams(plan.Seed);
+        var random = streams.Losses;
         var (groups, size) = (Math.Min(plan.Groups, 2), random.Next(3) == 0 ? 5 : 3);
+        // One node of two is no majority, which consensus and the moves between groups need.
+        if (streams.Outages.Next(4) == 0 && groups == 1 && !plan.Workload.IsStrong)
+            size = 2;
+        if (nodes is not null)
+            size = Math.Max(nodes.Value / groups, 2);
         var losses = new List<Fault>();
         for (var at = FormedMs; at < LastLossMs; at += random.Next(2_000, 6_000))
         {
@@ -34,10 +42,30 @@ internal static class OneCopyPlan
             Faulty = TimeSpan.FromMilliseconds(FaultyMs),
             Links = LinkFaults.None with { MeanDelay = plan.Links.MeanDelay },
             Disks = DiskFaults.None with { MinLatency = plan.Disks.MinLatency, MaxLatency = plan.Disks.MaxLatency },
-            Schedule = losses,
+            Schedule = losses.ConvertAll(loss => Vary(loss, plan.Replica.LeaderTimeoutMs, streams.Outages)),
             Replica = plan.Replica with { WaitsForMajority = true, LeastVoters = size, MemoryLimitBytes = 0 },
-            Workload = plan.Workload with { Patience = LeaderPlan.LongPatience },
+            Workload = plan.Workload with
+            {
+                Patience = LeaderPlan.LongPatience,
+                HasIndexClients = true,
+                WantsMultiKeyHistories = !plan.Workload.HasLocalCommands,
+            },
             HasOnlySingleLosses = true,
+            ReconnectsAfterLoss = true,
         });
+    }
+
+    // Half of the freezes end about when the followers give up on their leader.
+    private static Fault Vary(Fault loss, long leaderTimeoutMs, Random random)
+    {
+        return random.Next(6) switch
+        {
+            0 => As(FaultKind.BounceNode, random.Next(100, 1_000)),
+            1 => As(FaultKind.FreezeNode, random.Next(500, 8_000)),
+            2 => As(FaultKind.FreezeNode, leaderTimeoutMs + random.Next(-500, 500)),
+            _ => loss,
+        };
+
+        Fault As(FaultKind kind, long ms) => loss with { Kind = kind, Duration = TimeSpan.FromMilliseconds(ms) };
     }
 }

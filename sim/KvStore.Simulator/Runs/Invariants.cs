@@ -102,6 +102,10 @@ namespace KvStore.Simulator.Runs;
 // 44. A node with a log founds a database on incomplete contents only on an operator's command, after it has said what
 //     is missing.
 // 45. With --recoveries --copies, a deposed leader's uncopied, unacknowledged writes never take effect.
+// 46. With --losses, each command at a node that has not failed gets one reply, and no error of the cluster. Invariants
+//     5, 15, 16, 25 and 26 hold for those commands, also at the default levels unless kv.consistency.local is set.
+// 47. With --losses, the survivors show each search index as its last acknowledged create, drop or flush left it. Such
+//     a command of a failed leader takes effect within a second of the takeover, or never.
 //
 // With groups, the invariants about replicas hold within each group, and those about clients across groups. A flush may
 // clear a key up to three times during its call.
@@ -249,6 +253,8 @@ internal sealed class Invariants
         .. view.Groups.Select(static group => new BadLinksKeepOneLeader(group)),
         .. view.Groups.Select(static group => new CopiesSurviveALoss(group)),
         .. view.Groups.Select(static group => new UncopiedWritesStayLost(group)),
+        new SurvivorsSeeOneRedis(view),
+        new IndexChangesStay(view),
         new LeaderIsLinearizable(view),
         new WatchedKeysAreUnchanged(view),
         new RequestsRunOnce(view),

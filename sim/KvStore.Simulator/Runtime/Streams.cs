@@ -95,6 +95,9 @@ internal sealed class Streams(long seed)
     /// <summary>The settings of such a run.</summary>
     public Random Settings { get; } = Of(seed, 97);
 
+    /// <summary>Which losses are freezes or quick restarts, and which groups have two nodes.</summary>
+    public Random Outages { get; } = Of(seed, 98);
+
     /// <summary>Latencies and faults of a disk's reads of cold values.</summary>
     public static Random ValueReads(long seed, int machine) => Of(seed, 1_000 + machine);
 

@@ -13,7 +13,8 @@ namespace KvStore.Simulator.Checks.Answers;
 /// </summary>
 internal sealed class CalmClustersAnswer(RunView view) : Invariant(view)
 {
-    private static readonly string[] Failures =
+    /// <summary>The codes of the errors that the cluster causes.</summary>
+    public static readonly string[] Failures =
         ["TIMEOUT", "NOQUORUM", "NOLEADER", "LOADING", "MISCONF", "SESSIONLOST", "CLUSTERDOWN", "TRYAGAIN", "MOVED"];
 
     /// <summary>A node that was cut off may have been downed, and is back within this time.</summary>

@@ -1,5 +1,6 @@
 using KvStore.Core.Replication;
 using KvStore.Simulator.Clients;
+using KvStore.Simulator.Clients.Generators;
 using KvStore.Simulator.Ledgers;
 using KvStore.Simulator.Linearizability;
 
@@ -74,7 +75,13 @@ internal static class LostElements
         operation.Command is ['B', ..] and not "BLMOVE" && ElementCalls.Sources(operation).Count > 0;
 
     private static bool MayBeOrphaned(RunView view, ClientOperation operation) => !view.Plan.Workload.IsStrong
+        && !IsOwedItsElement(view, operation)
         && view.Cluster.WaitersOrphanedAt.Exists(at => operation.Call <= at && !(operation.Return < at));
+
+    // Clients abandon the waits that have no timeout.
+    private static bool IsOwedItsElement(RunView view, ClientOperation operation) => view.Plan.HasOnlySingleLosses
+        && view.OutageDuring(operation) is null
+        && !CollectionCommands.BlocksForever(operation.Arguments);
 
     // A group that was removed has passed on what all its nodes had.
     private static bool IsKept(RunView group, Written written) =>

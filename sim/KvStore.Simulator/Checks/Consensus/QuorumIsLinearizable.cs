@@ -43,7 +43,7 @@ internal sealed class QuorumIsLinearizable(RunView view) : StrongInvariant(view)
         foreach (var key in view.Keys.All)
             judge.Omit(OmissionOf(Covering.KeyOf(key.Text)));
         return operations.Where(static o => !o.IsWeak)
-            .SelectMany(static o => IsOnHash(o.Arguments) ? KeyCall.OfFields(o) : KeyCall.Of(o))
+            .SelectMany(o => CallsOf(o).Where(call => !call.IsRead || !view.MayReadStale(o)))
             .Where(static c => OmissionOf(c.Key) is null)
             .GroupBy(static c => c.Key, StringComparer.Ordinal)
             .Select(group => (group.Key, Calls: group
@@ -64,6 +64,9 @@ internal sealed class QuorumIsLinearizable(RunView view) : StrongInvariant(view)
         key.StartsWith(MultiKeyCommands.Account, StringComparison.Ordinal) ? "accounts"
         : RenewalCommands.Uses(key) ? "renewed hashes"
         : ElementCalls.OmissionOf(key);
+
+    private static IEnumerable<KeyCall> CallsOf(ClientOperation operation) =>
+        IsOnHash(operation.Arguments) ? KeyCall.OfFields(operation) : KeyCall.Of(operation);
 
     private static bool IsOnHash(string[] command) =>
         command is [_, var key, ..] && key.StartsWith("hash:", StringComparison.Ordinal);

@@ -3,7 +3,10 @@ using KvStore.Simulator.Ledgers;
 
 namespace KvStore.Simulator.Checks.Consensus;
 
-/// <summary>A promise of the levels above leader. It holds for as long as a majority keeps its data.</summary>
+/// <summary>
+/// A promise of the levels above leader. It holds for as long as a majority keeps its data. Those about transactions
+/// also hold at level leader under single losses.
+/// </summary>
 internal abstract class StrongInvariant(RunView view) : Invariant(view)
 {
     public override bool Applies => View.Plan.Workload.IsStrong;
@@ -13,7 +16,8 @@ internal abstract class StrongInvariant(RunView view) : Invariant(view)
         .Where(static operation => operation is { IsWeak: false, Arguments.Length: > 1 })
         .Where(operation => operation.Arguments[1].StartsWith(prefix, StringComparison.Ordinal))
         .GroupBy(static operation => operation.Transaction)
-        .Select(static transaction => transaction.ToArray());
+        .Select(static transaction => transaction.ToArray())
+        .Where(transaction => !Array.TrueForAll(transaction, IsRead) || !View.MayReadStale(transaction[0]));
 
     /// <summary>Until when it holds for a key, which depends on the groups that have had its slot.</summary>
     protected TimeSpan EndOf(string key)
@@ -37,4 +41,6 @@ internal abstract class StrongInvariant(RunView view) : Invariant(view)
             Excuse("a majority lost its data");
         return end;
     }
+
+    private static bool IsRead(ClientOperation operation) => operation.Command is "GET" or "MGET" or "LRANGE";
 }

@@ -9,7 +9,8 @@ namespace KvStore.Simulator.Checks.Leading;
 
 /// <summary>
 /// Within a <see cref="StablePeriod"/>, a cluster at level leader behaves as one node: each key's history is
-/// linearizable, and transactions and scripts are atomic across keys. Without faults, the default levels do too.
+/// linearizable, and transactions and scripts are atomic across keys. Without faults, the default levels do too,
+/// and so they do at the survivors of single losses.
 /// </summary>
 internal sealed class LeaderIsLinearizable(RunView view) : Invariant(view)
 {
@@ -18,7 +19,7 @@ internal sealed class LeaderIsLinearizable(RunView view) : Invariant(view)
     public override string Name => "the leader is linearizable";
 
     public override bool Applies => View.Plan.Workload is { UsesLeader: true, IsStrong: false } clients
-        && (View.Plan.IsCalm || clients is { HasDefaultLevels: false, Collections: false });
+        && (View.Plan.IsCalm || (!clients.Collections && (!clients.HasDefaultLevels || View.Plan.HidesLosses)));
 
     // A history shows a missed write only if a client uses that key in time, so each handover is also checked directly.
     public override void OnAccepted(Written written)
@@ -45,7 +46,8 @@ internal sealed class LeaderIsLinearizable(RunView view) : Invariant(view)
             || !key.StartsWith(LeaderCommands.Twin, StringComparison.Ordinal))
             return;
         // Anti-entropy repairs a follower key by key.
-        if (View.Plan.IsCalm && operation.Reply!.Items is [var a, var b] && a.ToString() != b.ToString())
+        var isWhole = View.Plan.IsCalm || (View.Plan.HidesLosses && View.OutageDuring(operation) is null);
+        if (isWhole && operation.Reply!.Items is [var a, var b] && a.ToString() != b.ToString())
             Fail($"half of a transaction is visible: {operation}");
         if (operation.Arguments is not ["INCR", [.., 'b']] || View.Periods.Current is not { IsFirst: true })
             return;

@@ -1,0 +1,60 @@
+using KvStore.Core.Replication.Consistency;
+using KvStore.Simulator.Checks.Answers;
+using KvStore.Simulator.Clients;
+using KvStore.Simulator.Clients.Generators;
+using KvStore.Simulator.Cluster;
+using KvStore.Simulator.Linearizability;
+
+namespace KvStore.Simulator.Checks.Leading;
+
+// No outcome at a survivor is unknown, so the checks of histories decide whether each command took effect exactly once:
+// * strings, counters, and their pipelines, transactions and scripts: LeaderIsLinearizable, WatchedKeysAreUnchanged;
+// * transactions and scripts across keys: TransactionsAreSerializable, BankKeepsItsTotal;
+// * queues and blocked pops: ElementsAreDeliveredOnce, CollectionsAtRest, WaitersAreServed;
+// * search indexes: IndexChangesStay.
+
+/// <summary>
+/// While one node at a time fails, each command at another node gets exactly one reply, which is no error of the
+/// cluster. A node counts as failed until it has returned (<see cref="Outage"/>).
+/// </summary>
+internal sealed class SurvivorsSeeOneRedis(RunView view) : Invariant(view)
+{
+    private static readonly string[] Failures = [.. CalmClustersAnswer.Failures, "NOREPLICAS", "UNBLOCKED"];
+
+    public override string Name => "survivors see one Redis";
+
+    // Level all needs the failed node too.
+    public override bool Applies =>
+        View.Plan is { HasOnlySingleLosses: true, Workload.Level: not ConsistencyLevel.All };
+
+    public override void OnReturned(ClientOperation operation)
+    {
+        if (View.OutageDuring(operation) is not null || IsAbandoned(operation))
+            return;
+        if (operation.Reply is null)
+            Fail($"a surviving node closed the connection, or did not reply in time: {operation}");
+        if (HasFailed(operation))
+            Fail($"a command failed at a surviving node: {operation}");
+        if (!View.Machines.Any(machine => machine.Outages.Exists(outage => operation.Call <= outage.Until)))
+            return;
+        Checked();
+        View.Coverage.Hit("check a survivor's command during an outage");
+    }
+
+    public override void AtCheckpoint(Machine machine)
+    {
+        if (View.History.SurplusReply is { } surplus)
+            Fail($"a client got a reply too many: {surplus}");
+    }
+
+    private static bool IsAbandoned(ClientOperation operation) =>
+        operation.Reply is null && CollectionCommands.BlocksForever(operation.Arguments);
+
+    private static bool HasFailed(ClientOperation operation)
+    {
+        if (operation.Outcome != Outcome.Failed)
+            return operation.Outcome == Outcome.Unknown;
+        var error = operation.Reply!.ToString();
+        return Array.Exists(Failures, code => error.Contains(code, StringComparison.Ordinal));
+    }
+}
