@@ -248,6 +248,14 @@ step_failover() {
     && install_packages python3-rq && tests/chaos/failover lost-machine --libraries rq,bullmq
 }
 
+step jobs 60m "four job queues at the followers notice none of 20 kills and 20 power cuts; needs network namespaces"
+step_jobs() { fail_under_jobs 20; }
+# fail_under_jobs ROUNDS: the leader is killed so many times, and loses power as often.
+fail_under_jobs() {
+  install_packages python3-celery python3-redis python3-rq ruby-sidekiq && install_queue_modules && precompile_node \
+    && CLIENT_MODULES="$work/queues" tests/chaos/failover jobs --rounds "$1"
+}
+
 step memory 20m "a full container answers OOM; needs network namespaces"
 step_memory() { tests/chaos/memory full-container; }
 

@@ -59,6 +59,9 @@ step_queues() {
     && CLIENT_MODULES="$work/queues" LIBRARIES=bullmq SCENARIOS=kill tests/clients/queues/run 10000
 }
 
+step jobs 20m "four job queues at the followers notice neither two kills of the leader nor two power cuts"
+step_jobs() { fail_under_jobs 2; }
+
 step overload 20m "light clients are served while heavy ones overload one group, in four ways"
 step_overload() {
   precompile_node && KV_LOAD_SECONDS=10 tests/chaos/overload --groups 1 --level linearizable \

@@ -19,6 +19,8 @@ Event = threading.Event
 SYNCS = "fsync,fdatasync"
 WRITES = "pwrite64,pwritev,fallocate"
 HUNG_SECONDS = 3600
+# Far below the leader timeout, after which a leader replies alone.
+MUTE_SECONDS = 0.4
 
 KINDS = ("loss", "slow-link", "flapping", "one-link", "one-way", "slow-disk", "hung-disk", "full-disk", "pause", "kill")
 # Some faults end before the split brain resolver decides, and most after. A stall for a whole fault must fail.
@@ -152,6 +154,18 @@ def killed(cluster: Cluster, host: int) -> Iterator[None]:
     cluster.kill(host)
     yield
     cluster.start(host)
+
+
+@contextlib.contextmanager
+def power_cut(cluster: Cluster, host: int) -> Iterator[None]:
+    """Kills a node whose last packets are lost, so that its peers get no reset. The caller starts it again."""
+    cluster.network.mute(host)
+    try:
+        time.sleep(MUTE_SECONDS)
+        cluster.kill(host)
+        yield
+    finally:
+        cluster.network.heal()
 
 
 def deck(kinds: list[str], rng: random.Random) -> Iterator[str]:

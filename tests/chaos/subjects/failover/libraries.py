@@ -1,6 +1,7 @@
 """A job library of tests/clients/queues: a producer, by default on n2, and workers on n2 and n3."""
 
 import os
+import re
 import signal
 import subprocess
 
@@ -13,6 +14,17 @@ PROGRAMS = {
     "rq": ["/usr/bin/python3", QUEUES / "rq_jobs.py"],
     "sidekiq": ["ruby", QUEUES / "sidekiq_jobs.rb"],
 }
+# These count the jobs that a library still means to run.
+PENDING = {
+    "bullmq": ["LLEN bull:jobs:wait", "LLEN bull:jobs:active"],
+    "celery": ["LLEN celery", "HLEN unacked"],
+    "rq": ["LLEN rq:queue:default"],
+    "sidekiq": ["LLEN queue:default"],
+}
+# Workers report errors only in their logs. BullMQ's programs and RQ's print nothing else.
+ERROR_LINES = {"bullmq": r"\S", "celery": "WARNING/|ERROR|CRITICAL|Error", "rq": r"\S", "sidekiq": "WARN|ERROR|Error"}
+# BullMQ finds a stalled job within two of its checks.
+DRAIN_SECONDS = 70
 # The producer is stopped long before.
 ENDLESS = 10**9
 # Slow enough for the workers of every library, so that they often wait for a job.
@@ -24,6 +36,7 @@ class Library:
     def __init__(self, name, network, work, producer_host=2):
         self.name, self.network, self.folder = name, network, work / name
         self.folder.mkdir()
+        self.restarts, self.is_producing = 0, True
         for file in ("acknowledged", "failed", "received", "ran"):
             (self.folder / file).touch()
         self.workers = [self.start(node, "work", str(node)) for node in WORKER_HOSTS]
@@ -51,6 +64,25 @@ class Library:
         for index, host in enumerate(WORKER_HOSTS):
             if self.workers[index].poll() is not None:
                 self.workers[index] = self.start(host, "work", str(host))
+                self.restarts += 1
+
+    def exits(self):
+        """How often a worker or the producer has ended by itself."""
+        processes = [*self.workers, self.producer] if self.is_producing else self.workers
+        return self.restarts + sum(process.poll() is not None for process in processes)
+
+    def stop_producer(self):
+        self.is_producing = False
+        self.producer.terminate()
+        self.producer.wait()
+
+    def errors(self):
+        """The lines of all logs that report an error."""
+        lines = [line for log in self.folder.glob("*.log") for line in log.read_text(errors="replace").splitlines()]
+        return [line for line in lines if re.search(ERROR_LINES[self.name], line)]
+
+    def pending(self, node):
+        return sum(node.ask(command) for command in PENDING[self.name])
 
     def repeated(self):
         return len(self.jobs("ran")) - len(set(self.jobs("ran")))

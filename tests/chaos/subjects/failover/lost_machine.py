@@ -1,17 +1,12 @@
 """The leader's last packets are lost with it, while job queues write to it at the default level."""
 
-import time
-
+from harness import faults
 from harness.cluster import QUICK_DOWNING, Cluster, Layout
 from harness.waiting import holds_within, wait_until
 
-from .libraries import Library
+from .libraries import DRAIN_SECONDS, Library
 
 LEADER = 1
-# Far below the leader timeout, after which a leader replies alone.
-MUTE_SECONDS = 0.4
-# BullMQ finds a stalled job within two of its checks.
-DRAIN_SECONDS = 70
 
 
 def await_jobs(libraries):
@@ -28,11 +23,8 @@ def lose_leader(cluster, libraries, keeps_disk):
     cluster.await_whole()
     cluster.make_leader(LEADER)
     await_jobs(libraries)
-    cluster.network.mute(LEADER)
-    time.sleep(MUTE_SECONDS)
-    cluster.kill(LEADER)
-    wait_until("another node leads", lambda: cluster.leader(seen_by=2) in cluster.others(LEADER))
-    cluster.network.heal()
+    with faults.power_cut(cluster, LEADER):
+        wait_until("another node leads", lambda: cluster.leader(seen_by=2) in cluster.others(LEADER))
     if not keeps_disk:
         cluster.wipe(LEADER)
     cluster.start(LEADER)

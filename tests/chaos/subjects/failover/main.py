@@ -2,7 +2,7 @@
 
 No acknowledged write may be lost or applied twice, the lock may never have two holders, and a client of the other two
 nodes may see no error. At level leader the run fails. --libraries adds the programs of tests/clients/queues on those
-two nodes; .ci/long installs what they need. Needs root.
+two nodes; `jobs` has all four by default. .ci/long installs what they need. Needs root.
 """
 
 import collections
@@ -29,6 +29,7 @@ from harness.workloads import (
     stop_clients,
 )
 
+from .jobs import FAILURES, run_jobs
 from .libraries import PROGRAMS, Library
 from .lost_machine import lose_machines
 
@@ -165,13 +166,20 @@ def lost_machine(arguments, work):
     return lose_machines(arguments, work)
 
 
+@SCENARIOS.add()
+def jobs(arguments, work):
+    """In each of --rounds, the leader is killed and loses power. Job queues at its followers notice nothing."""
+    return run_jobs(arguments, work)
+
+
 def add_options(parser):
     add_seed(parser)
     add_list(parser, "--faults", FAULTS, FAULTS)
+    add_list(parser, "--failures", FAILURES, ("kill", "power-cut"))
     add_list(parser, "--libraries", PROGRAMS, ())
     parser.add_argument("--rounds", type=int, default=20)
     parser.add_argument("--level", default="linearizable")
-    parser.add_argument("--wait-for-copy", choices=("on", "off"), default="on", help="for lost-machine")
+    parser.add_argument("--wait-for-copy", choices=("on", "off"), default="on", help="for lost-machine and jobs")
     parser.add_argument("--keep", metavar="FOLDER", help="leaves the logs there")
 
 
@@ -183,6 +191,9 @@ def run(arguments, report):
     if "lost-machine" in arguments.scenarios:
         with report.workspace("lost-machine", parent=arguments.keep) as work:
             report.each(lost_machine(arguments, work))
+    if "jobs" in arguments.scenarios:
+        with report.workspace("jobs", parent=arguments.keep) as work:
+            report.each(jobs(arguments, work))
 
 
 SUBJECT = Subject(SCENARIOS, run, add_options)
