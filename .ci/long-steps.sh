@@ -376,6 +376,7 @@ step_bench() {
   install_packages dataset-fashion-mnist dict-gcide postgresql || return 1
   bench/run --rounds 1 --scale 0.05 || status=1
   bench/persistence 1 0.5 || status=1
+  bench/failover --rounds 1 || status=1
   return $status
 }
 
