@@ -22,7 +22,7 @@ internal sealed class Outages(SimulatedCluster cluster, EventQueue queue, Func<b
     {
         if (IsOneOpen)
             _last!.Until = queue.Now;
-        var outage = _last = new(queue.Now);
+        var outage = _last = new(queue.Now, backAt);
         victim.Outages.Add(outage);
         var (wasLeading, steadyFrom) = (Leads(victim), backAt);
         Look();

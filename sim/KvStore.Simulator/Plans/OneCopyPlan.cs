@@ -10,6 +10,9 @@ internal static class OneCopyPlan
     private const int FormedMs = 6_000;
     private const int FaultyMs = 40_000;
 
+    /// <summary>A successor finds receipts only in its backlog. This is a sixteenth of the default.</summary>
+    private const int AmpleBacklogBytes = 1024 * 1024;
+
     /// <summary>The last loss is over before the faults end, which would mend its links.</summary>
     private const int LastLossMs = FaultyMs - 8_000;
 
@@ -43,7 +46,13 @@ internal static class OneCopyPlan
             Links = LinkFaults.None with { MeanDelay = plan.Links.MeanDelay },
             Disks = DiskFaults.None with { MinLatency = plan.Disks.MinLatency, MaxLatency = plan.Disks.MaxLatency },
             Schedule = losses.ConvertAll(loss => Vary(loss, plan.Replica.LeaderTimeoutMs, streams.Outages)),
-            Replica = plan.Replica with { WaitsForMajority = true, LeastVoters = size, MemoryLimitBytes = 0 },
+            Replica = plan.Replica with
+            {
+                WaitsForMajority = true,
+                LeastVoters = size,
+                MemoryLimitBytes = 0,
+                BacklogBytes = AmpleBacklogBytes,
+            },
             Workload = plan.Workload with
             {
                 Patience = LeaderPlan.LongPatience,

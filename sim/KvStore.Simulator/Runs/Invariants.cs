@@ -101,7 +101,8 @@ namespace KvStore.Simulator.Runs;
 // 43. With --recoveries, a voter whose disk is intact gives up its vote only if the voters or an operator decide so.
 // 44. A node with a log founds a database on incomplete contents only on an operator's command, after it has said what
 //     is missing.
-// 45. With --recoveries --copies, a deposed leader's uncopied, unacknowledged writes never take effect.
+// 45. With --recoveries --copies, a deposed leader's uncopied, unacknowledged writes never take effect, if the
+//     takeover has heard all other nodes, and their own node has not served them alone.
 // 46. With --losses, each command at a node that has not failed gets one reply, and no error of the cluster. Invariants
 //     5, 15, 16, 25 and 26 hold for those commands, also at the default levels unless kv.consistency.local is set.
 // 47. With --losses, the survivors show each search index as its last acknowledged create, drop or flush left it. Such

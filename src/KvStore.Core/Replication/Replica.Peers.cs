@@ -54,6 +54,7 @@ public sealed partial class Replica
                 _stream.OnBackfillRequest(request);
                 break;
             case BackfillEnd end:
+                _stream.Receipts.OnEnd(end);
                 if (_stream.Backfills.OnEnd(end) is { } holder)
                     _repairs.Scheduler.OnGap(holder);
                 break;

@@ -228,7 +228,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
             log.Warning(
                 "dropping its last {0} mutations as the leader, which no client was told of; a peer repairs their keys",
                 replica.Status.Counters.Truncated - _truncated);
-            _truncated = replica.Status.Counters.Truncated;
+            (_truncated, _lost) = (replica.Status.Counters.Truncated, replica.Status.Counters.Lost);
         }
         _wasReady = replica.Ready;
         if (replica.Status.Counters.Diverged > _diverged)

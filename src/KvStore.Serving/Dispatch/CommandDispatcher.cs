@@ -207,6 +207,7 @@ public sealed partial class CommandDispatcher
                 session.Command = default;
                 context.IsSuspended = false;
                 _executor.Recover(ref context, error);
+                EndCommand(batch, session);
                 if (session.Replies != ReplyMode.Sent)
                     Silence(batch, session);
             }
@@ -252,9 +253,8 @@ public sealed partial class CommandDispatcher
                 DefinitionChanges.Confirm(level, batch, ref context);
             if (context.IsSuspended)
                 return Suspend(batch, ref context);
-            if (session.Batch.RepeatedWrites is { } repeated && repeated.Remove(batch.Next - 1))
-                PipelineErrors.KeepDoubt(batch);
-            receipts?.EndCommand();
+            if (session.Batch.RepeatedWrites is not null || receipts is not null)
+                EndCommand(batch, session);
             if (_waiters.HasReady && !IsInScript)
                 ServeWaiters(receipts);
             if (request.IsText)
@@ -270,6 +270,14 @@ public sealed partial class CommandDispatcher
                 return Close(batch);
         }
         return BatchStatus.Done;
+    }
+
+    // A command has its reply, which may be the error that it has thrown.
+    private void EndCommand(CommandBatch batch, ClientSession session)
+    {
+        if (session.Batch.RepeatedWrites?.Remove(batch.Next - 1) == true)
+            PipelineErrors.KeepDoubt(batch);
+        ReceiptsOf(session)?.EndCommand();
     }
 
     // Their writes are no part of the request, and may have receipts of their own.

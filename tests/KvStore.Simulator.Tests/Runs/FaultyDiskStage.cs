@@ -1,4 +1,5 @@
 using System.Text;
+using KvStore.Commands.Sessions;
 using KvStore.Core.Replication;
 using KvStore.Node.Disk;
 using KvStore.Simulator.Cluster;
@@ -44,6 +45,9 @@ internal sealed class FaultyDiskStage : IDisposable
     }
 
     public SimulatedCluster Cluster { get; }
+
+    /// <summary>The levels of its connections. Unless they are set, every command stays on its node.</summary>
+    public ConsistencyLevels Levels { get; init; }
 
     public Machine Leader => Cluster.Running.Single(static machine => ReplicaOf(machine).Leadership.IsLeading);
 
@@ -105,6 +109,13 @@ internal sealed class FaultyDiskStage : IDisposable
             Cluster.Watch();
     }
 
+    /// <summary>Stops right after the event that fulfils a condition.</summary>
+    public void RunUntil(Func<bool> isDone)
+    {
+        for (var end = _queue.Now + TimeSpan.FromMinutes(1); !isDone(); Cluster.Watch())
+            _queue.RunNext(end).ShouldBeTrue("the condition does not come true");
+    }
+
     public void Dispose()
     {
         Cluster.Dispose();
@@ -113,7 +124,8 @@ internal sealed class FaultyDiskStage : IDisposable
 
     private Connection Connect(Machine machine, string[] commands, List<string> replies)
     {
-        var connection = new Connection(_queue, machine.Process!, ++_connections, 0, static () => TimeSpan.Zero)
+        var connection = new Connection(
+            _queue, machine.Process!, ++_connections, 0, static () => TimeSpan.Zero, Levels)
         {
             Replied = reply => replies.Add(reply.ToString()),
         };

@@ -95,10 +95,34 @@ public sealed class OneCopyTests : IDisposable
     }
 
     [Fact]
+    public void Followers_that_have_ended_cause_no_pause()
+    {
+        Array.ForEach(_followers, _stage.Cluster.Kill);
+        foreach (var follower in _followers)
+            ReplicaOf(_leader).MemberStopped(follower.Process!.LastReplica!.Member);
+        var replies = _stage.Send(_leader, "INCR n");
+
+        _stage.Run(seconds: 0.2);
+
+        replies.ShouldBe(["2"]);
+    }
+
+    [Fact]
+    public void A_single_node_is_healthy()
+    {
+        using var single = new FaultyDiskStage(1);
+
+        single.Ask(single.Leader, "CONFIG SET wait-for-copy yes", "INCR n").ShouldBe("1");
+
+        single.Run(seconds: 2);
+        single.Ask(single.Leader, "INFO doctor").ShouldNotContain("without a copy");
+    }
+
+    [Fact]
     public void With_a_minimum_of_replicas_no_write_is_acknowledged_alone()
     {
         _stage.Ask(_leader, "CONFIG SET min-replicas-to-write 1");
-        Mute(_leader);
+        Isolate(_leader);
 
         _stage.Ask(_leader, "INCR n").ShouldContain("TIMEOUT no other node has confirmed a copy");
         _stage.Ask(_leader, "INCR n").ShouldContain("NOREPLICAS");
@@ -141,7 +165,7 @@ public sealed class OneCopyTests : IDisposable
 
         _stage.Cluster.Running.ShouldAllBe(machine => _stage.Ask(machine, "LLEN jobs") == "2");
         _stage.Ask(_leader, "INFO replication").ShouldContain("mutations_lost_in_discards:1\r\n");
-        _stage.Ask(_leader, "INFO doctor").ShouldNotContain("set aside");
+        _stage.Ask(_leader, "INFO replication").ShouldContain("discards:0\r\n");
     }
 
     [Fact]
@@ -155,12 +179,29 @@ public sealed class OneCopyTests : IDisposable
     }
 
     [Fact]
-    public void A_write_is_kept_if_the_peers_that_could_have_confirmed_it_have_restarted()
+    public void A_pop_stays_discarded_if_the_peers_have_restarted_since_their_takeover()
     {
         PopAndDie(afterSeconds: 0.3);
         Array.ForEach(_followers, _stage.Cluster.CutPower);
         Array.ForEach(_followers, follower => _stage.Cluster.Start(follower));
         _stage.Run(seconds: 30);
+
+        Return();
+
+        _stage.Cluster.Running.ShouldAllBe(machine => _stage.Ask(machine, "LLEN jobs") == "2");
+    }
+
+    [Fact]
+    public void A_write_is_kept_if_a_peer_that_could_have_confirmed_it_has_restarted_before_the_takeover()
+    {
+        Isolate(_leader);
+        _stage.Send(_leader, "LPOP jobs");
+        _stage.Cluster.CutPower(_followers[0]);
+        _stage.Cluster.Start(_followers[0]);
+        _stage.Run(seconds: 0.3);
+        _stage.Cluster.Kill(_leader);
+        _stage.Run(seconds: 30);
+        _stage.Cluster.Network.MendAll();
 
         Return();
 
@@ -173,9 +214,17 @@ public sealed class OneCopyTests : IDisposable
             _stage.Cluster.Network.Cut(machine.Name, other.Name);
     }
 
+    // A leader that still hears the others would learn of its successor.
+    private void Isolate(Machine machine)
+    {
+        Mute(machine);
+        foreach (var other in _stage.Cluster.Machines)
+            _stage.Cluster.Network.Cut(other.Name, machine.Name);
+    }
+
     private List<string> PopAndDie(double afterSeconds, bool hasSaved = false)
     {
-        Mute(_leader);
+        Isolate(_leader);
         var replies = _stage.Send(_leader, "LPOP jobs");
         _stage.Run(Hedge);
         if (hasSaved)

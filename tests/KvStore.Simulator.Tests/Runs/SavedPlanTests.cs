@@ -72,9 +72,6 @@ public static class SavedPlanTests
     public sealed class Open
     {
         [Theory]
-        [InlineData("a-returning-leader-keeps-its-vote.plan", "votes stay")]
-        [InlineData("a-tail-stays-lost-after-a-second-fault.plan", "uncopied writes stay lost")]
-        [InlineData("a-repeated-write-is-not-refused-after-it-has-run.plan", "truthful errors")]
         [InlineData("a-majority-commits-in-time-after-a-split-and-a-handover.plan", "a majority serves")]
         public void A_plan_still_shows_its_fault(string file, string invariant) =>
             Simulation.Run(PlanFile.Read(Path.Combine(Folder, "Open", file))).Violation.ShouldNotBeNull()

@@ -29,7 +29,10 @@ internal sealed class TruthfulErrors(RunView view) : Invariant(view)
         Checked();
         foreach (var (_, value) in Writes.Of(operation))
         {
-            if (ValueText.LastNumber(value) is { } number && View.Values.MutationOf(number) is { } written)
+            if (ValueText.LastNumber(value) is not { } number || View.Values.MutationOf(number) is not { } written)
+                continue;
+            // The successor has answered without that run. "Copies survive a loss" checks that it stays lost.
+            if (!View.Boundaries.IsBeyond(written))
                 Fail($"{written} was accepted, and its writer is told that nothing was changed: {operation}");
         }
     }

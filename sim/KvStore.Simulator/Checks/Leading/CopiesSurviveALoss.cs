@@ -1,6 +1,7 @@
 using KvStore.Core;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.LogItems;
+using KvStore.Core.Replication.Messages;
 using KvStore.Simulator.Clients;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Ledgers;
@@ -46,7 +47,8 @@ internal sealed class CopiesSurviveALoss(RunView view) : Invariant(view)
         if (operation.Outcome != Outcome.Ok)
             return;
         // A plain write that ran again is in two mutations, of which either may be lost.
-        var values = View.Plan.Workload.RepeatsPlainWrites ? [] : Writes.Done(operation).Concat(Reads.Of(operation));
+        var mayRepeat = View.Plan is { HidesLosses: false, Workload.RepeatsPlainWrites: true };
+        var values = mayRepeat ? [] : Writes.Done(operation).Concat(Reads.Of(operation));
         foreach (var (_, value) in values)
         {
             if (ValueText.LastNumber(value) is { } number)
@@ -60,10 +62,13 @@ internal sealed class CopiesSurviveALoss(RunView view) : Invariant(view)
     {
         if (machine.Process!.Replica is not { Ready: true } replica)
             return;
+        foreach (var boundary in replica.Status.Boundaries.Where(_ => View.Plan.HasOnlySingleLosses))
+            NoteFrozen(boundary);
         foreach (var (origin, kept) in _lost.ToList())
         {
             var number = NumberAt(replica, origin);
-            if (number > kept)
+            // A frozen leader has yet to learn of its successor.
+            if (number > kept && replica.Incarnation != origin)
                 Fail($"{machine} has {origin} up to {number}, but the group has gone on after {kept}");
             if (kept is not null || !replica.Leadership.IsLeading)
                 continue;
@@ -89,6 +94,13 @@ internal sealed class CopiesSurviveALoss(RunView view) : Invariant(view)
 
     private static long NumberAt(Replica replica, IncarnationId origin) =>
         Math.Max(replica.Status.Vector()[origin].Number, replica.Status.Collected[origin].Number);
+
+    // A frozen leader's process does not end.
+    private void NoteFrozen(Boundary boundary)
+    {
+        if (boundary.Phase == BoundaryPhase.Recorded && _lost.TryAdd(boundary.Origin, boundary.End.Number))
+            Check(boundary.Origin);
+    }
 
     private void Show(Written? written, ClientOperation operation)
     {

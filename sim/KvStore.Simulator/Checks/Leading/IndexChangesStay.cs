@@ -90,10 +90,11 @@ internal sealed class IndexChangesStay(RunView view) : Invariant(view)
     private TimeSpan DecidedAt(ClientOperation change)
     {
         var returned = change.Return ?? TimeSpan.MaxValue;
-        if (change.Outcome == Outcome.Ok)
-            return returned;
         if (View.OutageDuring(change) is not { } outage)
-            return TimeSpan.MaxValue;
+            return change.Outcome == Outcome.Ok ? returned : TimeSpan.MaxValue;
+        // Definitions need no leader, so a node that has resumed takes changes before it has rejoined.
+        if (change.Outcome == Outcome.Ok)
+            return returned < outage.BackAt ? returned : outage.Until;
         var decided = change.Call < outage.SucceededAt ? outage.SucceededAt.Value + Spreading : outage.Until;
         return decided > returned ? decided : returned;
     }

@@ -1,19 +1,21 @@
 using KvStore.Core;
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.MutationStreams;
+using KvStore.Simulator.Clients;
 using KvStore.Simulator.Cluster;
 
 namespace KvStore.Simulator.Checks.Recoveries;
 
 /// <summary>
 /// A deposed leader's last writes may be on no other node, and unknown to its clients. Once another leader has gone on
-/// without them, they never take effect.
+/// without them, they never take effect. They must merge, however, if a client may have seen them: because a node that
+/// could have confirmed them was missing from the takeover, or because their node has served them since.
 /// </summary>
 internal sealed class UncopiedWritesStayLost(RunView view) : Invariant(view)
 {
-    // The last write of each origin that a reply may have shown.
-    private readonly Dictionary<IncarnationId, (Machine Machine, long Released)> _deposed = [];
+    private readonly Dictionary<IncarnationId, Tail> _deposed = [];
 
-    // The last write of each with which the next leader went on.
+    // The last write of each origin with which the next leader went on.
     private readonly Dictionary<IncarnationId, (Machine Machine, long Last)> _kept = [];
 
     public override string Name => "uncopied writes stay lost";
@@ -26,12 +28,26 @@ internal sealed class UncopiedWritesStayLost(RunView view) : Invariant(view)
             NoteTail(machine, leader);
     }
 
+    public override void OnReturned(ClientOperation operation)
+    {
+        var machine = View.Cluster.Machines[operation.Machine];
+        if (operation.Reply is null || machine.Process?.Replica is not { Ready: true } replica)
+            return;
+        // With min-replicas-to-write, a leader that is cut off acknowledges nothing, however long it lives.
+        if (replica.CopyWait.State == CopyState.Refusing && _kept.ContainsKey(replica.Incarnation))
+            return;
+        foreach (var (origin, kept) in _kept)
+        {
+            if (kept.Machine == machine && NumberAt(replica, origin) > kept.Last && _kept.Remove(origin))
+                Omit("writes that their node has served without its peers");
+        }
+    }
+
     public override void AtCheckpoint(Machine machine)
     {
         if (machine.Process!.Replica is not { Ready: true } replica)
             return;
-        // With min-replicas-to-write, a leader that is cut off acknowledges nothing, however long it lives.
-        if (replica.CopyWait.State == Core.Replication.MutationStreams.CopyState.Refusing && IsReplaced(machine))
+        if (replica.CopyWait.State == CopyState.Refusing && IsReplaced(machine))
             NoteTail(machine, replica);
         if (replica.Leadership.IsLeading)
             GoOn(machine);
@@ -51,19 +67,40 @@ internal sealed class UncopiedWritesStayLost(RunView view) : Invariant(view)
 
     private void NoteTail(Machine machine, Replica replica)
     {
-        if (replica.Status.LastNumber > replica.CopyWait.Released)
-            _deposed.TryAdd(replica.Incarnation, (machine, replica.CopyWait.Released));
+        if (replica.Status.LastNumber <= replica.CopyWait.Released)
+            return;
+        var others = replica.Status.Registry.Current.Where(entry => entry.Incarnation != replica.Incarnation);
+        _deposed.TryAdd(replica.Incarnation, new(machine, replica.CopyWait.Released, [.. others.Select(e => e.Incarnation)]));
     }
 
     private void GoOn(Machine leader)
     {
-        foreach (var (origin, (machine, released)) in _deposed.Where(deposed => deposed.Value.Machine != leader))
+        foreach (var (origin, tail) in _deposed.Where(deposed => deposed.Value.Machine != leader))
         {
-            var others = View.Machines.Where(other => other != machine).Select(static m => m.Process?.LastReplica);
+            var others = View.Machines.Where(other => other != tail.Machine).Select(static m => m.Process?.LastReplica);
             var copied = others.OfType<Replica>().Max(replica => NumberAt(replica, origin));
-            _kept.TryAdd(origin, (machine, Math.Max(released, copied)));
+            if (HasHeardAll(leader, origin, tail))
+                _kept.TryAdd(origin, (tail.Machine, Math.Max(tail.Released, copied)));
+            else
+                Omit("takeovers that missed a second node");
         }
         // A node that leads again has lost nothing.
         _deposed.Clear();
     }
+
+    // A further fault may have followed the takeover before this checkpoint. Its boundary then shows who was heard.
+    private bool HasHeardAll(Machine leader, IncarnationId origin, Tail tail)
+    {
+        var successor = leader.Process!.Replica!;
+        var following = View.Recovered.Select(static machine => machine.Process!.Replica!)
+            .Where(replica => replica == successor || replica.Leadership.Followed == successor.Incarnation)
+            .Select(static replica => replica.Incarnation);
+        var heard = successor.Status.Boundaries.Where(b => b.Origin == origin).SelectMany(static b => b.Witnesses);
+        return !tail.Peers.Except(following).Any() || !tail.Peers.Except(heard).Any();
+    }
+
+    /// <param name="Machine">The deposed leader.</param>
+    /// <param name="Released">Its last write that a reply may have shown.</param>
+    /// <param name="Peers">The processes that could have confirmed a later one.</param>
+    private sealed record Tail(Machine Machine, long Released, IncarnationId[] Peers);
 }

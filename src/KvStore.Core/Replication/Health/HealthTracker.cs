@@ -165,11 +165,11 @@ public sealed partial class HealthTracker
     }
 
     /// <summary>A member's port refuses connections, or the cluster has removed it.</summary>
-    internal void OnStopped(string member, bool isRemoved)
+    internal void OnStopped(string member, bool isRemoved, bool hasSelfLeft = false)
     {
         foreach (var node in All.Where(node => node.Member == member))
         {
-            node.OnStopped();
+            node.OnStopped(hasSelfLeft);
             if (isRemoved)
                 node.Member = null;
         }

@@ -44,7 +44,7 @@ public sealed partial class PeerHealth
         _work.Note();
     }
 
-    internal void OnStopped() => _hasStopped = true;
+    internal void OnStopped(bool hasSelfLeft = false) => (_hasStopped, _isOnlyParted) = (true, hasSelfLeft);
 
     internal void OnReport(DiskReport report)
     {

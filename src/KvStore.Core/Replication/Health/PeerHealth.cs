@@ -66,6 +66,7 @@ public sealed partial class PeerHealth
     private bool _serves;
     private bool _servesThisDatabase;
     private bool _hasStopped;
+    private bool _isOnlyParted;
 
     internal PeerHealth(ReplicaContext context, IncarnationId node)
     {
@@ -90,8 +91,8 @@ public sealed partial class PeerHealth
     /// <summary>True unless it is absent.</summary>
     public bool IsPresent => !_hasStopped && _contact.IsWithin(Times.TimeoutMs);
 
-    /// <summary>True if it has left the cluster or its port refuses connections, until it is heard again.</summary>
-    public bool HasStopped => _hasStopped;
+    /// <summary>True if its port refuses connections, or it has left this node's cluster, until it is heard.</summary>
+    public bool HasEnded => _hasStopped && !_isOnlyParted;
 
     /// <summary>True if its last status is current. Unlike its state, this excuses no pause of either node.</summary>
     public bool IsHeard => !_hasStopped && StatusAgeMs < Times.TimeoutMs;

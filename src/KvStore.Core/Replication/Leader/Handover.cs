@@ -37,8 +37,9 @@ internal sealed class Handover(ReplicaContext context, Peers peers, MutationStre
         var open = Proposals.Where(proposal => MayRecord(proposal.Origin, live) && !IsComplete(proposal)).ToList();
         foreach (var proposal in open)
             stream.Causality.Fetch(new VersionVector([new(proposal.Origin, proposal.End)]));
+        var isReady = open.Count == 0 && !Proposals.Any(proposal => stream.Receipts.IsFetching(proposal.Origin));
         // A gap that no replica can fill must not hold commands up.
-        return open.Count == 0 || context.RunningMs - _proposedMs >= context.Times.TimeoutMs;
+        return isReady || context.RunningMs - _proposedMs >= context.Times.TimeoutMs;
     }
 
     /// <summary>Records the proposals that are complete, and lifts the others. The first command may follow.</summary>

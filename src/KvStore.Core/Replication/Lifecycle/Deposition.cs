@@ -49,7 +49,7 @@ internal sealed class Deposition(
         if (context.Stage.Truncation is not { } truncation)
             return;
         if (Boundaries.Of(truncation.Origin) is { } boundary)
-            Boundaries.Lift(boundary);
+            Lift(boundary);
         // No vector says what it lacks, so the keyspace must not pass for a complete one of its generation.
         if (context.Stage.IsPartlyTruncated)
             context.Stage.Rebuild();
@@ -70,7 +70,7 @@ internal sealed class Deposition(
         var isUnacknowledged = context.Stage.Salvage is null && stream.CopyWait.IsUnacknowledgedBeyond(boundary);
         if (tail > 0 && !isUnacknowledged)
         {
-            Boundaries.Lift(boundary);
+            Lift(boundary);
             return;
         }
         // Its numbers end at the boundary, and the requests that were sent to it must not run any more.
@@ -80,9 +80,13 @@ internal sealed class Deposition(
             BeginTruncation(boundary, tail);
     }
 
+    private void Lift(Boundary boundary) =>
+        Boundaries.Lift(boundary with { End = new(stream.Origins.HighestOf(boundary.Origin), Clock: 0) });
+
     private void BeginTruncation(Boundary boundary, long tail)
     {
         context.Counters.Truncated += tail;
+        context.Counters.Lost += tail;
         receiver.Abandon();
         context.Stage.BeginTruncation(new(boundary.Origin, boundary.End, IsLast: false, Names: []));
         foreach (var message in stream.Backlog.From(boundary.Origin, boundary.End.Number + 1))

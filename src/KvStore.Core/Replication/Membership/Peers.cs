@@ -112,7 +112,7 @@ internal sealed class Peers(ReplicaContext context)
         if (member == context.Identity.Member)
             IsSelfUp = false;
         _members.Remove(member);
-        Health.OnStopped(member, isRemoved: true);
+        Health.OnStopped(member, isRemoved: true, hasSelfLeft: !IsSelfUp);
         return RemoveThoseOf(member);
     }
 

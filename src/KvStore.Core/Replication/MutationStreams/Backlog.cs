@@ -77,7 +77,7 @@ public sealed class Backlog(long maxBytes)
         _oversized.Add(message);
         while (_oversized.Count > 1 && _oversized.Sum(static m => (long)m.Records.Length) / OversizedFactor > _capacity)
             _oversized.RemoveAt(0);
-        KeepReceipt(message);
+        KeepReceipts(message);
     }
 
     /// <summary>Removes the oldest messages that a vector covers, and frees the ring if few are left.</summary>
@@ -128,7 +128,7 @@ public sealed class Backlog(long maxBytes)
 
     /// <summary>
     /// The messages that lead up to a number without a gap, oldest first. Never send these: of an oversized one, only
-    /// the last receipt may be left.
+    /// the receipts may be left.
     /// </summary>
     internal List<Mutations> EndingAt(IncarnationId origin, long last)
     {
@@ -148,15 +148,20 @@ public sealed class Backlog(long maxBytes)
     // Each message ends with its size, so that the ring can be read backwards.
     private static int SizeOf(int recordBytes) => HeaderBytes + recordBytes + sizeof(int);
 
-    private void KeepReceipt(Mutations message)
+    // All of them or none, because a request without a receipt counts as not run.
+    private void KeepReceipts(Mutations message)
     {
+        var receipts = new RecordBuffer();
         for (var rest = message.Records.Span; !rest.IsEmpty;)
         {
-            var last = rest;
-            if (EntryRecord.Read(ref rest, message.Origin).Kind == RecordKind.Receipt
-                && rest.IsEmpty && last.Length <= MaxReceiptBytes)
-                _receipts.Enqueue(message with { Records = last.ToArray() });
+            var record = EntryRecord.Read(ref rest, message.Origin);
+            if (record.Kind != RecordKind.Receipt)
+                continue;
+            if (receipts.Length + record.Value.Length > MaxReceiptBytes)
+                return;
+            receipts.Add(record, message.Origin);
         }
+        _receipts.Enqueue(message with { Records = receipts.Take() });
         if (_receipts.Count > MaxReceipts)
             _receipts.Dequeue();
     }

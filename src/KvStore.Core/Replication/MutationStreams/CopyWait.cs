@@ -220,8 +220,8 @@ public sealed class CopyWait
 
     private bool IsLiveWitness(Peer peer) => _peers.IsLive(peer) && IsWitness(peer.Replica);
 
-    // Nothing is gained by waiting for a process that has left, or whose port refuses connections.
-    private bool HasEnded(IncarnationId witness) => _peers.Health.Of(witness).HasStopped;
+    // Nothing is gained by waiting for it.
+    private bool HasEnded(IncarnationId witness) => _peers.Health.Of(witness).HasEnded;
 
     private void FollowRegistry()
     {

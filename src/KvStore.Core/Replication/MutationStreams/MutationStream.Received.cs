@@ -5,9 +5,6 @@ namespace KvStore.Core.Replication.MutationStreams;
 /// <content>What comes from other replicas: by its numbers, by a session, or out of the log.</content>
 internal sealed partial class MutationStream
 {
-    // The committed entries that a session last brought without their receipts.
-    private (IncarnationId Origin, long First, long Last) _covered;
-
     // What a loading replica has from its donor so far is as of this clock; anything older that matters comes with a
     // chunk.
     private ulong LoadedClock => context.Stage.Source?.Clock ?? context.Watermark.Clock;
@@ -38,11 +35,13 @@ internal sealed partial class MutationStream
 
     private void Take(Mutations message)
     {
+        Reruns.Find(message);
         var progress = Origins.Of(message.Origin);
         if (progress.Holds(message.First, message.Last) || progress.IsClosed)
         {
             context.Counters.Superseded += message.Count;
-            KeepIfCovered(message);
+            if (Receipts.Take(message))
+                _backlog.Add(message);
             return;
         }
         var before = progress.Applied;
@@ -196,25 +195,16 @@ internal sealed partial class MutationStream
         }
     }
 
-    // A session closes a gap without filling the backlog, where this replica looks for receipts if it comes to lead.
     private void RequestReceipts(VersionVector vector, IncarnationId donor)
     {
-        var origin = peers.Registrations.CommitOrigin;
-        var first = Origins.AppliedOf(origin) + 1;
-        if (!context.Stage.IsServing || vector[origin].Number < first)
+        if (!context.Stage.IsServing)
             return;
-        _covered = (origin, first, vector[origin].Number);
-        context.Counters.BackfillsRequested++;
-        context.Outbox.SendAtOnce(donor, new BackfillRequest(context.Identity.Incarnation, origin, first));
-    }
-
-    private void KeepIfCovered(Mutations entry)
-    {
-        if (entry.Origin != _covered.Origin || entry.First < _covered.First || entry.Last > _covered.Last)
-            return;
-        _backlog.Add(entry);
-        if (entry.First == _covered.First)
-            _covered.First = entry.Last + 1;
+        foreach (var (origin, mark) in vector)
+        {
+            var hasReceipts = origin == peers.Registrations.CommitOrigin || (CopyWait.HasBoundaries && !mark.IsClosed);
+            if (hasReceipts && mark.Number > Origins.AppliedOf(origin))
+                Receipts.Begin(origin, Origins.AppliedOf(origin) + 1, mark.Number, donor);
+        }
     }
 
     /// <summary>The origin filter, and what a replica that loads must not take.</summary>

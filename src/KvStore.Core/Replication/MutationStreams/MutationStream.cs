@@ -76,6 +76,10 @@ internal sealed partial class MutationStream(
 
     public DocumentFetches Documents => field ??= new(context, peers, contents, this);
 
+    public ReceiptFetches Receipts { get; } = new(context);
+
+    public Reruns Reruns => field ??= new(context, contents, Origins.Boundaries);
+
     public CopyWait CopyWait => field ??= new(context, peers, this);
 
     public CopyConfirmations Confirmations => field ??= new(context, peers, Origins);
@@ -172,6 +176,7 @@ internal sealed partial class MutationStream(
         Window.Tick();
         CopyWait.Tick();
         Confirmations.Tick();
+        Receipts.Tick();
         if (_backlog.Added != _backlogCheck.Added)
             _backlogCheck = (_backlog.Added, context.ElapsedMs + BacklogQuietMs);
         else if (_backlog.IsLarge && context.ElapsedMs >= _backlogCheck.AtMs)
@@ -277,7 +282,7 @@ internal sealed partial class MutationStream(
         _acknowledge.Clear();
         Backfills.Clear();
         Window.Clear();
-        _covered = default;
+        Receipts.Clear();
         _backlog = new Backlog(context.Settings.BacklogBytes);
     }
 

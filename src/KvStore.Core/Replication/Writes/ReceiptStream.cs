@@ -45,6 +45,10 @@ public sealed class ReceiptStream
     public void Add(ReadOnlySpan<byte> receipt) =>
         Pending.Add(EntryRecord.OfReceipt(_context.Reservation.Stamp(), receipt));
 
+    /// <summary>Notes a request that runs here, although a lost leader may have run it beyond its boundary.</summary>
+    /// <param name="receipt">Any receipt of it.</param>
+    public void NoteRerun(ReadOnlySpan<byte> receipt) => _stream.Reruns.Add(receipt);
+
     /// <summary>Queues a leader's change of indexes, so that it is kept or dropped with the writes beside it.</summary>
     /// <param name="before">The definitions before that change.</param>
     public void AddIndexChanges(DefinitionSet before)

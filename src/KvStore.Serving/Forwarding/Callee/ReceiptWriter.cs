@@ -32,7 +32,11 @@ internal sealed class ReceiptWriter(RemoteSession session, ReceiptStream stream,
 
     public void EndCommand()
     {
-        _owesReplies |= stream.Last != _commandStart;
+        var hasWritten = stream.Last != _commandStart;
+        // The earlier commands keep their replies.
+        if (session.ReplyBytes > Receipts.MaxReplyBytes && _endedBytes <= Receipts.MaxReplyBytes)
+            WriteReplies();
+        _owesReplies |= hasWritten;
         (_endedBytes, _commandStart) = (session.ReplyBytes, stream.Last);
         stream.EndCommand();
     }

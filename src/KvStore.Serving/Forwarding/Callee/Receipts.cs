@@ -102,11 +102,10 @@ internal sealed class Receipts
     /// <summary>Notes the requests of the origin's next message.</summary>
     public void Read(Mutations message)
     {
-        if (RegistryDecision.Read(message) is not null)
-            return;
         for (var records = message.Records.Span; !records.IsEmpty;)
         {
             var record = EntryRecord.Read(ref records, message.Origin);
+            // Definitions and decisions on the registry have no caller.
             if (record.Kind == RecordKind.Receipt && !DefinitionRecord.Begins(record.Value))
                 Read(record.Value, message.Last);
         }

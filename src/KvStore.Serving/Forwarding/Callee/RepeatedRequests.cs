@@ -1,5 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Core;
+using KvStore.Core.Binary;
 using KvStore.Core.Replication;
 using KvStore.Serving.Forwarding.Links;
 using KvStore.Serving.Sessions;
@@ -18,7 +19,7 @@ internal sealed class RepeatedRequests(Replica replica)
     {
         var request = session.Request!.Value;
         if (replica.Leadership.HasAllWritesOf(request.FormerLeader))
-            return ReceiptsOf(request.FormerLeader).Recall(session);
+            return ReceiptsOf(request.FormerLeader).Recall(session) ?? NoteRerun(request);
         if (request.WasBlocked)
         {
             // It can go on waiting if that leader has not touched its keys.
@@ -31,6 +32,14 @@ internal sealed class RepeatedRequests(Replica replica)
 
     /// <summary>Frees the receipts.</summary>
     public void Tick() => _read = null;
+
+    private RunOutcome? NoteRerun(in Request request)
+    {
+        var receipt = new ByteWriter(Receipts.HeadBytes);
+        Receipts.Write(receipt, request, ReceiptFlags.None, []);
+        replica.Writes.Receipts.NoteRerun(receipt.Bytes);
+        return null;
+    }
 
     private Receipts ReceiptsOf(IncarnationId leader)
     {

@@ -239,14 +239,14 @@ internal sealed partial class OutgoingLink(
         handle.Client.OnEnded(handle, mayHaveRun ? RunOutcome.Lost : RunOutcome.Unreached);
     }
 
-    private static bool MayRepeat(SessionHandle handle, bool mayHaveRun)
+    private bool MayRepeat(SessionHandle handle, bool mayHaveRun)
     {
         if (handle.Request is null)
             return false;
         if (handle.Repeats == 0)
             return mayHaveRun;
         // At level leader, a repeat can name only one node that may have run it.
-        return handle.Target == Target.Round || !mayHaveRun;
+        return handle.Target == Target.Round || !mayHaveRun || handle.FormerLeader == Node;
     }
 
     private bool CanGoElsewhere(SessionHandle handle) => handle.Target switch

@@ -44,8 +44,6 @@ public sealed class DiscardTableTests
         ("overruled after a fork", new Finding.Overruled(IsFork: true)),
         ("overruled after missed deletions", new Finding.Overruled(IsFork: false)),
         .. Peers.Select(static p => ($"missed deletions; {p.Name}", (Finding)new Finding.MissedDeletions(p.Survivors))),
-        .. Peers.Skip(1)
-            .Select(static p => ($"uncopied tail; {p.Name}", (Finding)new Finding.UncopiedTail(p.Survivors))),
         ("another database; an operator chose it", new Finding.OtherDatabase { IsChosen = true }),
         ("another database; its own was never written", new Finding.OtherDatabase { IsUnwritten = true }),
         ("another database; its own is an accident", new Finding.OtherDatabase { IsAccidental = true }),

@@ -17,7 +17,7 @@ public enum BoundaryPhase : byte
 /// <param name="Origin">The lost leader.</param>
 /// <param name="Round">Counts its boundaries, because a leader that has merged may be lost again.</param>
 /// <param name="Phase">How far it has come.</param>
-/// <param name="End">Its last mutation that counts.</param>
+/// <param name="End">Its last mutation that counts. Once it is lifted, the last one that merges.</param>
 /// <param name="AtMs">When it was proposed, in Unix milliseconds. The oldest boundaries are forgotten first.</param>
 public sealed record Boundary(IncarnationId Origin, long Round, BoundaryPhase Phase, OriginMark End, long AtMs)
 {
