@@ -110,7 +110,8 @@ internal sealed class LargeMessages(ClusterLink link, Replica replica)
     /// <summary>Drops what waits for a member that has gone.</summary>
     public void Forget(Address address) => _queues.Remove(address);
 
-    private static bool IsSignOfLife(PeerMessage message) =>
+    /// <summary>Whether any thread may send a message, and it waits for no other.</summary>
+    public static bool IsSignOfLife(PeerMessage message) =>
         message is ReplicaStatus or NodeHeartbeat or StillBusy or DiskReport or ReachReport or LongScript;
 
     private bool TrySendDirect(Address address, PeerMessage message) =>

@@ -22,6 +22,7 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
 
     // Members that the replica was told are unreachable.
     private readonly HashSet<UniqueAddress> _lost = [];
+    private readonly Publications _publications = new();
     private UniqueAddress _self = self;
 
     // Replaced on the store's turn, and read by any thread.
@@ -30,6 +31,13 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
 
     /// <summary>Carries the messages that are sent from here.</summary>
     public LargeMessages Large { get; } = new(link, replica);
+
+    /// <summary>The topic of this node's group. The default group has that of a cluster without groups.</summary>
+    public string GroupTopic { get; } =
+        replica.Groups.Name == SlotMap.DefaultGroup ? Shard.Topic : $"{Shard.Topic}.{replica.Groups.Name}";
+
+    /// <inheritdoc cref="Publications.DueAtMs"/>
+    public long? PublicationDueAtMs => _publications.DueAtMs;
 
     /// <summary>Every member that is known, this node included, ordered by address.</summary>
     public IReadOnlyCollection<Member> Members =>
@@ -163,38 +171,50 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
     /// <summary>Sends to one store. One that is not known yet is not sent to: the replica asks again.</summary>
     public void Send(IncarnationId peer, PeerMessage message)
     {
+        // Only the peer that has the waiting mutations gets messages of copies alone.
+        if (message is not CopyMessage || peer != replica.CopyWait.Quickest)
+            PublishWaiting();
         if (_stores.TryGetValue(peer, out var store))
             Large.Send(message, (store.Path.Address, store));
     }
 
-    /// <summary>Publishes to this group. The mediator would copy a large message often, and cannot pace it.</summary>
-    public void Publish(string topic, PeerMessage message)
+    /// <summary>Publishes to this group.</summary>
+    public void Publish(PeerMessage message)
     {
-        var sizeBytes = PeerCodec.SizeOf(message);
-        if (Large.MustQueue(message, sizeBytes))
+        PublishWaiting();
+        PublishNow(message);
+    }
+
+    /// <summary>The same for mutations whose replies wait for a copy. The peer that confirms gets them first.</summary>
+    public void PublishForCopy(Mutations message)
+    {
+        var quickest = replica.CopyWait.Quickest;
+        var maySendEarly = quickest != IncarnationId.None && replica.Upgrades.Has(Capability.EarlyMutations);
+        if (!maySendEarly || !_publications.MayHold(message, replica.ElapsedMs))
         {
-            Broadcast(message);
-            link.PublishLocally(topic, message);
+            Publish(message);
             return;
         }
-        replica.Health.SentBytes += sizeBytes;
-        if (sizeBytes <= MaxMediatedBytes || !MayPublishInFrames(message))
-        {
-            link.Publish(topic, message, sizeBytes);
-            return;
-        }
-        link.SendInFrames(message, _inGroup);
-        link.PublishLocally(topic, message);
+        Send(quickest, new EarlyMutations(message));
+        if (_publications.Hold(message, replica.ElapsedMs))
+            PublishWaiting();
+    }
+
+    /// <summary>Publishes the mutations that wait. No other message may overtake them, except a sign of life.</summary>
+    public void PublishWaiting()
+    {
+        if (_publications.Take() is { } waiting)
+            PublishNow(waiting);
     }
 
     /// <summary>
     /// Sends to the store at the address of every other member of this group, known or not: once, even if a killed
     /// process is still a member beside the one that listens there now. Any thread may send a sign of life.
     /// </summary>
-    public void Broadcast(PeerMessage message) => Large.Send(message, _inGroup);
+    public void Broadcast(PeerMessage message) => SendToAll(message, _inGroup);
 
     /// <summary>As <see cref="Broadcast"/>, to the members of all groups.</summary>
-    public void Announce(PeerMessage message) => Large.Send(message, _others);
+    public void Announce(PeerMessage message) => SendToAll(message, _others);
 
     /// <summary>The name of a member's node; empty until its store has reported it.</summary>
     public string NameOf(Member member) =>
@@ -211,6 +231,34 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
             $"{member.Address.Host}:{member.Address.Port}",
             member.Status.ToString().ToLowerInvariant(),
             _members[member.UniqueAddress].IsReachable))];
+
+    // The mediator would copy a large message often, and cannot pace it.
+    private void PublishNow(PeerMessage message)
+    {
+        _publications.OnPublished(replica.ElapsedMs);
+        var sizeBytes = PeerCodec.SizeOf(message);
+        if (Large.MustQueue(message, sizeBytes))
+        {
+            Broadcast(message);
+            link.PublishLocally(GroupTopic, message);
+            return;
+        }
+        replica.Health.SentBytes += sizeBytes;
+        if (sizeBytes <= MaxMediatedBytes || !MayPublishInFrames(message))
+        {
+            link.Publish(GroupTopic, message, sizeBytes);
+            return;
+        }
+        link.SendInFrames(message, _inGroup);
+        link.PublishLocally(GroupTopic, message);
+    }
+
+    private void SendToAll(PeerMessage message, (Address, ICanTell)[] receivers)
+    {
+        if (!LargeMessages.IsSignOfLife(message))
+            PublishWaiting();
+        Large.Send(message, receivers);
+    }
 
     private bool MayPublishInFrames(PeerMessage message) => link.HasDirectFrames && _inGroup.Length > 0
         && PeerCodec.IsDirectPublication(message) && replica.Upgrades.Has(Capability.DirectPublications);

@@ -41,10 +41,6 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
 
     public Replica Replica => replica;
 
-    /// <summary>The topic of this shard's group. The default group has the topic of a cluster without groups.</summary>
-    public string GroupTopic { get; } =
-        replica.Groups.Name == SlotMap.DefaultGroup ? Topic : $"{Topic}.{replica.Groups.Name}";
-
     public IStoreLog Log => log;
 
     public Departure Departure { get; } = new(replica);
@@ -75,6 +71,8 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
     /// <param name="isInOrder">False if the store failed in the middle of a turn.</param>
     public void Stop(bool isInOrder)
     {
+        if (isInOrder)
+            Peers.PublishWaiting();
         log.Stop(isInOrder);
         Gate.AbandonAll(Ended);
         replica.Dispose();
@@ -132,6 +130,7 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
         replica.Tick();
         replica.Flush();
         log.Tick();
+        Peers.PublishWaiting();
         Peers.Large.Tick();
         Departure.Observe();
         operatorLog.Observe();
@@ -255,6 +254,8 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
             replica.Quorum.Hedge();
         if (IsHedgeDue(replica.CopyWait.HedgeAtMs))
             replica.CopyWait.Hedge();
+        if (IsHedgeDue(Peers.PublicationDueAtMs))
+            Peers.PublishWaiting();
     }
 
     // Starts the timer for one that is still to come.
@@ -264,6 +265,9 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
             return false;
         if (leftMs <= 0)
             return true;
+        // The one that is running ends soon enough.
+        if (_isHedgeTimed)
+            return false;
         _isHedgeTimed = true;
         _timers.StartSingleTimer(HedgeDue.Instance, HedgeDue.Instance, TimeSpan.FromMilliseconds(leftMs));
         return false;
@@ -277,7 +281,10 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
                 var message = effect.Message is Mutations mutations ? AttachEvents(mutations) : effect.Message;
                 // Whoever waits for these sends another message after them, which does not wait.
                 ActorEngine.LetSendsWait((effect.Message as Mutations)?.Origin == replica.Incarnation);
-                Peers.Publish(GroupTopic, message);
+                if (Gate.AwaitingCopy > 0 && message is Mutations plain && plain.Origin == replica.Incarnation)
+                    Peers.PublishForCopy(plain);
+                else
+                    Peers.Publish(message);
                 ActorEngine.LetSendsWait(mayWait: false);
                 break;
             case EffectKind.Send:

@@ -188,6 +188,9 @@ public sealed class StoreActor : UntypedActor, IWithTimers
                 _services.Receive(named, mutations => _shard.Receive(mutations, Sender));
                 _batches.OnReplicaInput();
                 break;
+            case EarlyMutations early:
+                OnPeerMessage(early.Mutations);
+                break;
             case LongScript script:
                 _scripts.Receive(script, Sender);
                 break;
@@ -253,7 +256,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
 
     private void Subscribe()
     {
-        _cluster.Link.Subscribe(_shard.GroupTopic);
+        _cluster.Link.Subscribe(_shard.Peers.GroupTopic);
         _cluster.SubscribeToMembers();
     }
 }

@@ -22,6 +22,11 @@ internal static class MutationFormats
             (byte)'W',
             static (to, m) => WritePlace(to, m.Replica, m.Origin, m.Number),
             static (ref from) => new(from.Incarnation(), from.Incarnation(), from.Number())),
+        new ByteFormat<PeerMessage, EarlyMutations>(
+            (byte)'e',
+            static (to, m) => Write(to, m.Mutations),
+            static (ref from) => new(ReadMutations(ref from)),
+            static m => SizeOf(m.Mutations)),
         new ByteFormat<PeerMessage, CopyRequest>(
             (byte)'w',
             static (to, m) =>

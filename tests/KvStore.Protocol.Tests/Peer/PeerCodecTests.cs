@@ -119,6 +119,7 @@ public sealed class PeerCodecTests
     [
         new AcknowledgeRequest(new(7), new(8), 9),
         new CopyRequest(new(7), 9),
+        new EarlyMutations(new Mutations(new(7), 4, 1, new byte[] { 3, 1, 0, 0, 0, 0, 0, 0, 0 })),
         new CopyConfirmation(new(7), new(8), 9),
         new MutationsPart(3, 9, new Mutations(new(7), 4, 1, new byte[] { 3, 1, 0, 0, 0, 0, 0, 0, 0 })),
         new StillBusy(new(1)),

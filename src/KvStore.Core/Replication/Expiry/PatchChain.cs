@@ -13,7 +13,7 @@ internal sealed record PatchChain(byte[] Name, List<(VersionStamp Version, long 
 {
     public static PatchChain[] AllOf(Mutations message)
     {
-        if (!HasPatch(message.Records.Span))
+        if (!message.HasPatch)
             return [];
         var chains = new Dictionary<byte[], PatchChain>(BytesComparer.Instance);
         for (var records = message.Records.Span; !records.IsEmpty;)
@@ -69,13 +69,4 @@ internal sealed record PatchChain(byte[] Name, List<(VersionStamp Version, long 
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static bool HasPatch(ReadOnlySpan<byte> records)
-    {
-        while (!records.IsEmpty)
-        {
-            if (EntryRecord.Skip(ref records, out _) == RecordKind.Patch)
-                return true;
-        }
-        return false;
-    }
 }

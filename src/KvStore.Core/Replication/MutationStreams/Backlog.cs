@@ -134,7 +134,8 @@ public sealed class Backlog(long maxBytes)
     {
         var kept = NewestFirst((from, _) => from == origin).Concat(_receipts.Where(receipt => receipt.Origin == origin));
         var messages = new List<Mutations>();
-        foreach (var message in kept.OrderByDescending(static message => message.First))
+        // A peer may have the same mutations in single messages and in a combined one.
+        foreach (var message in kept.OrderByDescending(static message => message.Last).ThenBy(static m => m.First))
         {
             if (message.Last != last)
                 continue;

@@ -4,8 +4,8 @@ namespace KvStore.Core.Replication.MutationStreams;
 //
 // 1. The node applies and publishes it as usual, and ReplyGate holds the reply.
 // 2. One CopyRequest covers all writes of a round. It goes to the peer that was quickest, and to all others after 10 ms
-//    and with each tick.
-// 3. A peer confirms after it has written its log, without a sync, and the reply leaves.
+//    and with each tick. That peer gets a busy node's mutations directly, so their publications are combined.
+// 3. A peer confirms after it has written its log, or with fsync = always synced it, and the reply leaves.
 //
 // A reply waits for all mutations that its node has numbered so far. So a read waits too, if it could show such a
 // write. A request that a peer has forwarded does not wait, because that peer has the writes before its client gets the
@@ -86,6 +86,9 @@ public sealed class CopyWait
 
     /// <summary>When the owner should call <see cref="Hedge"/>, in elapsed time; null if no peer is left out.</summary>
     public long? HedgeAtMs => _quickest == IncarnationId.None ? null : _open?.AtMs + Thrift.HedgeMs;
+
+    /// <summary>The only peer that is asked for copies; none while all are.</summary>
+    public IncarnationId Quickest => _quickest;
 
     /// <summary>How often no peer has confirmed in time.</summary>
     public long Timeouts { get; private set; }

@@ -26,6 +26,10 @@ internal sealed partial class MutationStream
         // Published messages come back to their publisher.
         if (message.Origin == context.Identity.Incarnation || message.Sender == context.Identity.Incarnation)
             return;
+        // The publication of what has come early.
+        var isRepeat = message.Last <= Origins.AppliedOf(message.Origin) && !Receipts.IsFetching(message.Origin);
+        if (isRepeat && CopyWait.HasBoundaries)
+            return;
         context.Counters.Received += message.Count;
         if (MayTake(message) && contents.LoadLimit.Admit(message.Records.Length))
             Take(message);

@@ -19,3 +19,13 @@ public sealed record CopyRequest(IncarnationId Replica, long Number) : CopyMessa
 /// request is repeated.
 /// </summary>
 public sealed record CopyConfirmation(IncarnationId Replica, IncarnationId Origin, long Number) : CopyMessage(Replica);
+
+/// <summary>
+/// Mutations for the peer that is about to be asked for their copy, ahead of their publication. If it is lost, that
+/// publication brings them.
+/// </summary>
+public sealed record EarlyMutations(Mutations Mutations) : CopyMessage(Mutations.Origin)
+{
+    /// <inheritdoc/>
+    public override byte SinceProtocol => Capability.EarlyMutations.Since;
+}

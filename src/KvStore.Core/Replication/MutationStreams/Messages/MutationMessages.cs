@@ -17,6 +17,20 @@ public sealed record Mutations(IncarnationId Origin, long First, int Count, Read
     /// <summary>True if the first one removes everything.</summary>
     public bool BeginsWithFlush => !Records.IsEmpty && EntryRecord.KindOf(Records.Span) == RecordKind.Flush;
 
+    /// <summary>True if one of them patches a document, which then must be in an earlier message.</summary>
+    public bool HasPatch
+    {
+        get
+        {
+            for (var rest = Records.Span; !rest.IsEmpty;)
+            {
+                if (EntryRecord.Skip(ref rest, out _) == RecordKind.Patch)
+                    return true;
+            }
+            return false;
+        }
+    }
+
     /// <summary>The writes of other groups that the sender knew of. They are sent, but not logged.</summary>
     public VersionVector Dependencies { get; init; } = VersionVector.Empty;
 

@@ -204,6 +204,9 @@ public readonly record struct Capability(byte Since)
     /// </summary>
     public static Capability Boundaries => new(ProtocolVersion.OneCapacity);
 
+    /// <summary>The peer that confirms copies gets the mutations directly, and their publications are combined.</summary>
+    public static Capability EarlyMutations => new(ProtocolVersion.OneCapacity);
+
     /// <summary>Whether a version has it.</summary>
     public bool IsIn(long protocol) => protocol >= Since;
 }
