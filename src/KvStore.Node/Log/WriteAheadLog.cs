@@ -129,6 +129,7 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
     /// <summary>Continues the log where recovery found its end.</summary>
     public LogWriter Open(LogTail tail)
     {
+        replica.Persistence.SyncsAlways = SyncsAlways;
         Writer = new LogWriter(
             disk, tail, new LogSettings { SegmentBytes = settings.SegmentBytes, TellsOnlyClaimed = !SyncsAlways })
         {

@@ -31,7 +31,7 @@ internal readonly record struct ReplyFacts
     /// <summary>Replies wait for a copy, or did so during an earlier part of this batch.</summary>
     public bool AwaitsCopies { get; init; }
 
-    /// <summary>The node that forwarded it logs its writes before it replies, and so is the copy.</summary>
+    /// <summary>The node that forwarded it is the copy: its reply waits for its own log and fsync policy.</summary>
     public bool IsCopiedByCaller { get; init; }
 }
 

@@ -6,6 +6,9 @@ internal sealed class Durability(ReplicaContext context)
     // A fixed number for each part of the replica.
     private readonly List<ISyncedValue> _values = [];
 
+    /// <inheritdoc cref="Persistence.SyncsAlways"/>
+    public bool SyncsAlways { get; set; }
+
     /// <summary>The mutations that a voter may vouch for.</summary>
     public VersionVector Recorded => Vector.Recorded;
 

@@ -2,7 +2,7 @@ namespace KvStore.Core.Replication.MutationStreams;
 
 /// <summary>
 /// A peer's side of <see cref="CopyWait"/>. It answers at the end of the round in which it has the mutations, after
-/// their log write and without a sync.
+/// their log write. Under <c>kv.log.fsync = always</c>, it answers after their sync.
 /// </summary>
 internal sealed class CopyConfirmations(ReplicaContext context, Peers peers, Origins origins)
 {
@@ -15,7 +15,7 @@ internal sealed class CopyConfirmations(ReplicaContext context, Peers peers, Ori
         {
             foreach (var (origin, oldest, _) in _open)
             {
-                if (origins.AppliedOf(origin) >= oldest)
+                if (CopiedOf(origin) >= oldest)
                     return true;
             }
             return false;
@@ -42,15 +42,15 @@ internal sealed class CopyConfirmations(ReplicaContext context, Peers peers, Ori
         for (var i = _open.Count - 1; i >= 0; i--)
         {
             var (origin, oldest, newest) = _open[i];
-            var applied = origins.AppliedOf(origin);
-            if (applied < oldest)
+            var copied = CopiedOf(origin);
+            if (copied < oldest)
                 continue;
-            if (applied >= newest)
+            if (copied >= newest)
                 _open.RemoveAt(i);
             else
                 _open[i] = (origin, newest, newest);
             if (context.Stage.IsServing)
-                context.Outbox.SendAfterWrite(origin, new CopyConfirmation(Self, origin, applied));
+                context.Outbox.SendAfterWrite(origin, new CopyConfirmation(Self, origin, copied));
         }
     }
 
@@ -63,4 +63,12 @@ internal sealed class CopyConfirmations(ReplicaContext context, Peers peers, Ori
     }
 
     private IncarnationId Self => context.Identity.Incarnation;
+
+    // After a power cut of all nodes, the peers may go on without the origin, so its own sync is not enough.
+    private long CopiedOf(IncarnationId origin)
+    {
+        var applied = origins.AppliedOf(origin);
+        var durability = context.Durability;
+        return durability.SyncsAlways ? Math.Min(applied, durability.Recorded[origin].Number) : applied;
+    }
 }

@@ -51,6 +51,13 @@ public sealed class Persistence
     /// <summary>Whether the replica has a log.</summary>
     public bool IsDurable => _context.Settings.Durable;
 
+    /// <summary>Set by an owner that syncs every write at once. A copy is then confirmed only after its sync.</summary>
+    public bool SyncsAlways
+    {
+        get => _context.Durability.SyncsAlways;
+        set => _context.Durability.SyncsAlways = value;
+    }
+
     /// <summary>The identity of the data folder, or of this process if there is no folder.</summary>
     public ReplicaId Folder => _context.Identity.Folder;
 
