@@ -65,6 +65,9 @@ public sealed class DoctorTests
     [InlineData("kv.limits.memory:1", "kv.limits.memory:2", "kv.limits.memory differs: 1 on n1; 2 on n2")]
     [InlineData("kv.limits.memory:1", "kv.limits.memory:2\ngroup:g2", null)]
     [InlineData("kv.limits.key:1", "kv.limits.key:2\ngroup:g2", "kv.limits.key differs: 1 on n1; 2 on n2")]
+    [InlineData("kv.consistency.wait-for-copy:yes", "kv.consistency.wait-for-copy:no",
+        "kv.consistency.wait-for-copy differs: yes on n1; no on n2")]
+    [InlineData("kv.consistency.wait-for-copy:yes", "kv.consistency.wait-for-copy:no\ngroup:g2", null)]
     [InlineData("kv.bloom.capacity:1", "kv.bloom.capacity:2", "kv.bloom.capacity differs: 1 on n1; 2 on n2")]
     [InlineData("kvstore_version:1", "kvstore_version:2", "the nodes run different versions: 1 on n1; 2 on n2")]
     [InlineData("protocol_newest:1", "protocol_newest:2", "the nodes support different protocols: 1 on n1; 2 on n2")]

@@ -18,11 +18,14 @@ internal static class Comparisons
     [
         .. OfClocks(nodes),
         .. nodes.GroupBy(static n => n.Info["group"], StringComparer.Ordinal)
-            .SelectMany(static group => OfSettings([.. group], GroupSettings).Concat(OfVoters(group))),
+            .SelectMany(static group => OfGroup([.. group])),
         .. OfSettings(nodes, ClusterSettings),
         .. OfModules(nodes),
         .. OfVersions(nodes),
     ];
+
+    private static IEnumerable<Concern> OfGroup(IReadOnlyList<NodeReport> group) =>
+        [.. OfSettings(group, GroupSettings), .. OfVoters(group), .. OfCopyWait(group)];
 
     private static IEnumerable<Concern> OfClocks(IReadOnlyList<NodeReport> nodes)
     {
@@ -42,6 +45,15 @@ internal static class Comparisons
     // The setting must agree only until the database has stored its number of voters.
     private static IEnumerable<Concern> OfVoters(IEnumerable<NodeReport> group) =>
         OfSettings([.. group.Where(static n => n.Info["stored_voters"] is null or "0")], ["kv.consistency.voters"]);
+
+    // The leader's value applies, so a failover would change what a reply promises.
+    private static IEnumerable<Concern> OfCopyWait(IReadOnlyList<NodeReport> group)
+    {
+        const string Setting = "kv.consistency.wait-for-copy";
+        if (Differences(group, Setting) is { } values)
+            yield return new("settings", $"{Setting} differs: {values}",
+                "give all nodes one value with CONFIG SET wait-for-copy");
+    }
 
     private static IEnumerable<Concern> OfSettings(IReadOnlyList<NodeReport> nodes, string[] settings) =>
         from setting in settings
