@@ -1,4 +1,6 @@
 using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
+using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Writes;
 using KvStore.Protocol.Resp;
 using KvStore.Serving.Pipeline.Routing;
@@ -32,6 +34,14 @@ internal sealed partial class Authorization
     }
 
     private bool LacksReplicas(CommandSpec spec, ClientSession session) => minimum.IsMissed && Writes(spec, session);
+
+    // A follower leaves the decision to its leader, which may have the peers that it lacks.
+    private bool LacksReplicasToQueue(CommandSpec spec, ClientSession session)
+    {
+        if (!spec.Writes || !minimum.IsMissed)
+            return false;
+        return _replica.Leadership.IsLeading || session.Levels.Of(CallKind.Anything) == ConsistencyLevel.One;
+    }
 
     // A script counts only once it calls a write, or declares that it may.
     private static bool Writes(CommandSpec spec, ClientSession session)
@@ -105,6 +115,8 @@ internal sealed partial class Authorization
         var isInGroup = !_replica.Groups.IsRouting || placement.RunsHere(spec, arguments, session);
         if (RefusalByNode(spec, isInGroup, in state) is { } byNode)
             return byNode;
+        if (isInGroup && LacksReplicasToQueue(spec, session))
+            return ReplicaMinimum.Refusal;
         var bytes = session.QueuedBytes + spec.MaxWrittenBytes(arguments);
         if (bytes > limits().MaxTransactionBytes)
             return RequestError.TransactionTooLong(bytes, limits()).Message;

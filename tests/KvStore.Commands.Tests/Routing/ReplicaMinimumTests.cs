@@ -7,6 +7,8 @@ public sealed class ReplicaMinimumTests : IDisposable
 {
     private const long LagMs = 3_000;
     private const string Refused = "ERR " + ReplicaMinimum.Refusal;
+    private const string Aborted = "ERR EXECABORT Transaction discarded because of previous errors.";
+    private const string RefusedAtExec = "ERR EXECABORT Transaction discarded because of: " + ReplicaMinimum.Refusal;
 
     private readonly TestGroups _nodes = TestGroups.OfDefaultGroup("n1", "n2", "n3");
     private readonly TestClient _atLeader;
@@ -57,9 +59,46 @@ public sealed class ReplicaMinimumTests : IDisposable
     {
         CutOffFor("n1", LagMs);
 
-        _atLeader.Lines("MULTI", "GET k", "SET k 2", "EXEC")
-            .ShouldEndWith($"EXECABORT Transaction discarded because of: {ReplicaMinimum.Refusal}");
+        _atLeader.Lines("MULTI", "GET k", "SET k 2", "GET k", "EXEC")
+            .ShouldBe($"OK QUEUED {Refused} QUEUED {Aborted}");
         _atLeader.Resp("MULTI", "GET k", "EXEC").ShouldEndWith("*1 $1 1");
+    }
+
+    [Theory]
+    [InlineData("n1", "default")]
+    [InlineData("n1", "linearizable")]
+    [InlineData("n3", "one")]
+    public void The_node_that_would_run_a_transaction_refuses_to_queue_a_write(string node, string level)
+    {
+        var client = _nodes.Connect(node);
+        client.Lines($"CONSISTENCY {level}", "MULTI").ShouldBe("OK OK");
+        Require(replicas: 3);
+
+        client.Lines("SET k 2").ShouldBe(Refused);
+        client.Lines("EXEC").ShouldBe(Aborted);
+        _atLeader.Lines("GET k").ShouldBe("1");
+    }
+
+    [Theory]
+    [InlineData("default")]
+    [InlineData("linearizable")]
+    public void A_follower_relays_the_refusal_of_a_transaction_and_goes_on(string level)
+    {
+        var client = _nodes.Connect("n3");
+        Require(replicas: 3);
+
+        // The first is queued here, and the second travels with the write before it.
+        client.Lines($"CONSISTENCY {level}", "MULTI", "SET k 2", "EXEC").ShouldBe($"OK OK QUEUED {RefusedAtExec}");
+        client.Lines("INCR k", "MULTI", "SET k 2", "EXEC", "GET k").ShouldBe($"{Refused} OK {Refused} {Aborted} 1");
+    }
+
+    [Fact]
+    public void A_write_that_was_queued_before_the_replicas_went_missing_is_refused_at_EXEC()
+    {
+        _atLeader.Lines("MULTI", "SET k 2").ShouldBe("OK QUEUED");
+        Require(replicas: 3);
+
+        _atLeader.Lines("EXEC", "GET k").ShouldBe($"{RefusedAtExec} 1");
     }
 
     [Fact]
@@ -80,6 +119,7 @@ public sealed class ReplicaMinimumTests : IDisposable
         _nodes["n3"].Store.Parts.ReplicaMinimum.IsMissed.ShouldBeTrue();
 
         _nodes.Connect("n3").Lines("INCR k").ShouldBe("2");
+        _nodes.Connect("n3").Resp("MULTI", "INCR k", "EXEC").ShouldEndWith("*1 :3");
     }
 
     [Theory]
