@@ -25,6 +25,12 @@ public sealed partial class LogWriter
     /// <summary>About how many bytes the next snapshot takes, or what is left of one in progress.</summary>
     public long SnapshotBytes { get; set; }
 
+    /// <summary>
+    /// Space that only the smallest segments may take. A load may write into the space of the next snapshot, but must
+    /// not allocate it ahead, since a snapshot cannot use the empty part of a segment.
+    /// </summary>
+    public long SparedBytes { get; set; }
+
     /// <summary>Why the log has no next segment and is on its reserve; null otherwise.</summary>
     public string? Shortage { get; private set; }
 
@@ -88,7 +94,7 @@ public sealed partial class LogWriter
         // What has waited for the disk goes into the current segment at once, whatever the size of that.
         var waitingBytes = Math.Clamp(Written.Offset + BufferedBytes - _size, 0, BufferedBytes);
         var room = free - SnapshotBytes - (SnapshotBytes > 0 ? waitingBytes : 0);
-        sizeBytes = Math.Clamp(room / SpaceShare, SmallestBytes, _nextSize);
+        sizeBytes = Math.Clamp(Math.Min(room, free - SparedBytes) / SpaceShare, SmallestBytes, _nextSize);
         (_createError, Shortage) = (null, null);
         if (room >= SmallestBytes + MarginBytes)
         {

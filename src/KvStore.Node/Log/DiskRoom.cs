@@ -11,7 +11,7 @@ namespace KvStore.Node.Log;
 // 2. The log leaves the next snapshot its space, and a quarter more. When it reaches that space, a snapshot starts and
 //    writers wait. They may log one byte for every four that the snapshot writes. A load and a return wait too.
 // 3. No segment is created in that space. The rest of the current segment is then the reserve, which only writes that
-//    add no data may use.
+//    add no data may use. A node that loads has no reserve: it goes on in that space, with the smallest segments.
 //
 // A disk is too full if no snapshot fits, even after the evictions that writes have made due. Its node then refuses
 // writes that add data. Its reserve may grow by a quarter of the free space, plus what deletions have freed. The last
@@ -98,8 +98,9 @@ internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWr
     {
         var (free, dataBytes) = (disk.FreeBytes, NextSnapshotBytes);
         var leftBytes = TrailerBytes + (snapshot.IsActive ? LeftOfSnapshot(dataBytes) : dataBytes);
+        log.SparedBytes = leftBytes + (leftBytes / 16);
         // A replica that is loading serves nobody, and LoadLimit bounds its data.
-        log.SnapshotBytes = replica.Ready || snapshot.IsActive ? leftBytes + (leftBytes / 16) : 0;
+        log.SnapshotBytes = replica.Ready || snapshot.IsActive ? log.SparedBytes : 0;
         if (log.Shortage is not null)
             log.RetrySegment();
         var isSettled = !log.IsChangingFiles && !snapshot.IsDeleting;

@@ -19,7 +19,8 @@ internal sealed class FaultyDiskStage : IDisposable
     private long _connections;
 
     public FaultyDiskStage(
-        int nodes, FsyncPolicy fsync = FsyncPolicy.Interval, long forgetAfterMs = 0, long valuesInMemoryBytes = 0)
+        int nodes, FsyncPolicy fsync = FsyncPolicy.Interval, long forgetAfterMs = 0, long valuesInMemoryBytes = 0,
+        long segmentBytes = 512 * 1024)
     {
         SynchronizationContext.SetSynchronizationContext(new QueueContext(_queue));
         var plan = PlanGenerator.Draw(1) with
@@ -32,7 +33,7 @@ internal sealed class FaultyDiskStage : IDisposable
                 ForgetAfterMs = forgetAfterMs,
                 ValuesInMemoryBytes = valuesInMemoryBytes,
             },
-            Durability = new() { Folder = "data", Fsync = fsync, SegmentBytes = 512 * 1024 },
+            Durability = new() { Folder = "data", Fsync = fsync, SegmentBytes = segmentBytes },
             Skews = new TimeSpan[nodes],
             Schedule = [],
             Disks = DiskFaults.None,
