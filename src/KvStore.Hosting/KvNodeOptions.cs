@@ -55,7 +55,10 @@ public sealed class KvNodeOptions
     /// <summary>The node's level of all commands. Here, <c>One</c> means the same as <c>Default</c>.</summary>
     public KvConsistency? Consistency { get; set; }
 
-    /// <summary>True makes each reply wait until a second node has logged what it shows.</summary>
+    /// <summary>
+    /// True makes each reply wait until a second node has logged what it shows, and false makes none wait. By default,
+    /// all do but those at level one.
+    /// </summary>
     public bool? WaitForCopy { get; set; }
 
     /// <summary>

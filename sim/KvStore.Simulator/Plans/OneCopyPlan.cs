@@ -1,10 +1,11 @@
+using KvStore.Core.Replication.Context;
 using KvStore.Simulator.Disk;
 using KvStore.Simulator.Network;
 using KvStore.Simulator.Runtime;
 
 namespace KvStore.Simulator.Plans;
 
-/// <summary>Turns <c>wait-for-copy</c> on.</summary>
+/// <summary>Sets <c>wait-for-copy</c> to on or auto.</summary>
 internal static class OneCopyPlan
 {
     private const int FormedMs = 6_000;
@@ -16,7 +17,13 @@ internal static class OneCopyPlan
     /// <summary>The last loss is over before the faults end, which would mend its links.</summary>
     private const int LastLossMs = FaultyMs - 8_000;
 
-    public static RunPlan Of(RunPlan plan) => plan with { Replica = plan.Replica with { WaitsForCopy = true } };
+    /// <summary>Every other seed has auto, unless its checks need the copies of commands at level one.</summary>
+    public static RunPlan Of(RunPlan plan)
+    {
+        var needsAllCopies = plan.Workload.HasLevelOneCommands && (plan.HasOnlySingleLosses || plan.HasRecoveries);
+        var mode = needsAllCopies || plan.Seed % 2 == 0 ? CopyMode.On : CopyMode.Auto;
+        return plan with { Replica = plan.Replica with { CopyMode = mode } };
+    }
 
     /// <summary>The only faults are losses of one node at a time, in one or two groups.</summary>
     /// <param name="plan">A plan at level leader or above.</param>

@@ -161,6 +161,10 @@ internal sealed record RunPlan
         ? Workload with { Clients = 2, Think = TimeSpan.FromMilliseconds(100), ChangesIndexes = true }
         : null;
 
+    /// <summary>True unless <c>wait-for-copy</c> is off.</summary>
+    [JsonIgnore]
+    public bool HasCopies => Replica.CopyMode != CopyMode.Off;
+
     /// <summary>True if all commands at the surviving nodes must behave as on one node, whichever node fails.</summary>
     [JsonIgnore]
     public bool HidesLosses => HasOnlySingleLosses && !Workload.HasLocalCommands;

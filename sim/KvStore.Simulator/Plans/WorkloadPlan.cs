@@ -116,6 +116,10 @@ internal sealed record WorkloadPlan
     [JsonIgnore]
     public bool HasLocalCommands => HasDefaultLevels && Local != LocalCommands.Off;
 
+    /// <summary>True if some commands run outside the leader's order.</summary>
+    [JsonIgnore]
+    public bool HasLevelOneCommands => !UsesLeader || HasLocalCommands || HasWeakClients;
+
     /// <summary>True if plain writes go to the leader, and may run again when that is lost.</summary>
     [JsonIgnore]
     public bool RepeatsPlainWrites => (HasDefaultLevels || HasWeakClients) && Local != LocalCommands.All;

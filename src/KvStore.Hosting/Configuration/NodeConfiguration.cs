@@ -105,6 +105,7 @@ internal static class NodeConfiguration
             "kv.data-folder", "kv.backup.folder", "kv.archive.folder",
             "kv.log.fsync",
             "kv.consistency.level", "kv.consistency.read", "kv.consistency.write", "kv.consistency.local",
+            "kv.consistency.wait-for-copy",
             "akka.remote.dot-netty.tcp.hostname",
             "akka.loglevel",
         ];
@@ -112,7 +113,7 @@ internal static class NodeConfiguration
         [
             "kv.cluster.start-alone", "kv.cluster.wait-for-majority", "kv.cluster.wait-for-seeds",
             "kv.consistency.votes", "kv.durability", "kv.rebalance.auto", "kv.replication.merge-on-return",
-            "kv.consistency.leader-follows-clients", "kv.consistency.wait-for-copy",
+            "kv.consistency.leader-follows-clients",
             "kv.log.accept-damage", "kv.backup.users", "kv.backup.settings",
             "kv.protected-mode", "kv.gateway.protected-mode",
             "kv.web.enabled",

@@ -45,10 +45,10 @@ internal static class RuntimeSettings
             .In("kv.cluster.protocol-limit").Shared(),
         Setting.Choice(
             "wait-for-copy",
-            ["yes", "no"],
-            () => replica.CopyWait.IsWanted ? "yes" : "no",
-            choice => replica.CopyWait.IsWanted = choice == "yes")
-            .In("kv.consistency.wait-for-copy", static choice => choice == "yes" ? "on" : "off").Shared(),
+            CopyModes.Choices,
+            () => CopyModes.ChoiceOf(replica.CopyWait.Mode),
+            choice => replica.CopyWait.Mode = CopyModes.OfChoice(choice))
+            .In(CopyModes.Path, CopyModes.InFile).Shared(),
     ];
 
     /// <summary>Takes over what can change while the node runs from settings that were read again.</summary>
@@ -60,7 +60,7 @@ internal static class RuntimeSettings
         replica.Administration.ChangeMemoryLimit(settings.Replica.MemoryLimitBytes, settings.Replica.Eviction);
         notifier.Events = settings.KeyspaceEvents;
         replica.Upgrades.Limit = settings.Replica.ProtocolLimit;
-        replica.CopyWait.IsWanted = settings.Replica.WaitsForCopy;
+        replica.CopyWait.Mode = settings.Replica.CopyMode;
     }
 
     /// <summary>Takes over the peers that a write needs.</summary>

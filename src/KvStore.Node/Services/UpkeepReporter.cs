@@ -61,7 +61,7 @@ internal sealed class UpkeepReporter(NodeEnvironment node, Replica replica, ISer
         info.Field("kv.limits.value", node.Clients.Limits.MaxValueBytes);
         info.Field("kv.consistency.voters", settings.LeastVoters);
         info.Field("stored_voters", replica.Status.Registry.Floor.Voters);
-        info.Field("kv.consistency.wait-for-copy", replica.CopyWait.IsWanted ? "yes" : "no");
+        info.Field(CopyModes.Path, CopyModes.ChoiceOf(replica.CopyWait.Mode));
         info.Field("kv.replication-factor", settings.Group.ReplicationFactor);
         foreach (var setting in defaults.Settings)
             info.Field(setting.Path!, setting.Value.Length > 0 ? setting.Value : "none");

@@ -71,7 +71,7 @@ internal static class NodeSettingsReader
                 ProtocolLimit = Number(config, "kv.cluster.protocol-limit", 0, byte.MaxValue),
                 QuorumTimeoutMs = Milliseconds(config, "kv.consistency.timeout", 1_000),
                 LeaderTimeoutMs = Milliseconds(config, "kv.consistency.leader-timeout", 1_500, 10_000),
-                WaitsForCopy = config.ReadSwitch("kv.consistency.wait-for-copy"),
+                CopyMode = CopyModes.Read(config),
                 FollowClientsMs = config.ReadSwitch("kv.consistency.leader-follows-clients")
                     ? ReplicaSettings.UsualFollowClientsMs
                     : 0,

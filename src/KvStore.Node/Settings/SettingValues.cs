@@ -24,6 +24,10 @@ public static class SettingValues
     public static bool ReadSwitch(this Config config, string path) =>
         Read(config, path, HoconUnits.ParseBoolean, "on or off");
 
+    /// <summary>The same for a setting that has further values, which an error must name.</summary>
+    internal static bool ReadSwitch(this Config config, string path, string expected) =>
+        Read(config, path, HoconUnits.ParseBoolean, expected);
+
     /// <summary>Reads a whole number.</summary>
     /// <exception cref="NodeSettingsException">It is missing, or no such number.</exception>
     public static int ReadNumber(this Config config, string path) => Read<int>(

@@ -1,5 +1,4 @@
 using KvStore.Core.Replication.Messages;
-using KvStore.Core.Replication.MutationStreams;
 using KvStore.Loop;
 using KvStore.Node.Clients;
 using KvStore.Node.Polling;
@@ -27,7 +26,7 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
     private readonly MemoryBudget _memory = commands.Memory;
     private readonly Reminder _burstOver = new(store, BurstOver.Instance);
     private readonly ReplyGate _gate = shard.Gate;
-    private readonly CopyWait _copies = shard.Replica.CopyWait;
+    private readonly CopyRule _copies = new(shard.Replica);
     private readonly ReadyQueue _ready = commands.Ready;
     private readonly Reminder _nextSlice = new(store, NextSlice.Instance);
     private readonly BlockedClients _blocked = commands.Blocked;
@@ -193,10 +192,9 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
     // Its writes do not run here, so it needs no clock reservation.
     private bool IsHandedBack(ClientBatch batch) => batch.IsForwarded && shard.Replica.Disks.IsAvoided;
 
-    private ReplyFacts FactsOf(ClientBatch batch, bool isReadOnFullLog)
+    private ReplyFacts FactsOf(ClientBatch batch, bool awaitsCopies, bool isReadOnFullLog)
     {
         var hasSlowDisk = shard.Replica.Disks.Own.Condition != DiskCondition.Quick;
-        var awaitsCopies = _copies.MustWait || batch.OwesCopy;
         // The other facts cannot change the result then, and most batches need not pay for them.
         if (!hasSlowDisk && !awaitsCopies)
             return new() { IsReadOnFullLog = isReadOnFullLog };
@@ -241,15 +239,16 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
         var isLogFull = log.AnswersReads;
         var flushed = isLogFull ? shard.Replica.Data.FlushVersion : default;
         var lastChange = links.LastChange;
-        if (_copies.IsPromiseOutdated && shard.Replica.Ready && !StatusCommands.AreAll(batch.Commands))
-            _copies.RenewPromise();
+        var lastNumber = shard.Replica.Status.LastNumber;
         var status = held ?? _dispatcher.Run(batch.Commands, batch.Session);
+        var awaitsCopies = _copies.AfterRun(batch, lastNumber) || batch.OwesCopy;
         if (links.LastChange != lastChange)
             batch.Session.Announcement = links.AwaitPeers();
         else if (batch.Session.Announcement is { IsOver: true })
             batch.Session.Announcement = null;
         shard.Drain();
-        var wait = ReplyRule.Decide(FactsOf(batch, isLogFull && flushed == shard.Replica.Data.FlushVersion));
+        var isReadOnFullLog = isLogFull && flushed == shard.Replica.Data.FlushVersion;
+        var wait = ReplyRule.Decide(FactsOf(batch, awaitsCopies, isReadOnFullLog));
         batch.OwesCopy = wait == ReplyWait.Copy && status == BatchStatus.Suspended;
         if (status == BatchStatus.Suspended)
             Park(batch);

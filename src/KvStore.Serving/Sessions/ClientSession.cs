@@ -210,6 +210,9 @@ public sealed partial class ClientSession : ICommandClient
     /// <inheritdoc cref="ConsistencyLevels.Preferred"/>
     internal ConsistencyLevels PreferredLevels { get; private set; }
 
+    /// <summary>True if a command of its current batch has run in the leader's order.</summary>
+    public bool HasUsedLeader => Batch.HasUsedLeader;
+
     /// <summary>The levels with which connections begin: <c>kv.consistency</c>.</summary>
     public ConsistencyLevels DefaultLevels
     {
@@ -255,6 +258,10 @@ public sealed partial class ClientSession : ICommandClient
 
     // Neither a round's draft nor a read that its barrier has admitted can wait.
     bool ICommandClient.MayRunInSlices(CommandSpec spec) => !IsInRounds && (Batch.Read is null || !spec.HasKeys);
+
+    /// <summary>Whether its plain writes, or its plain reads, stay on their node even while that has a leader.</summary>
+    public bool StaysLocal(bool isWrite) =>
+        (isWrite ? PreferredLevels.Write : PreferredLevels.Read) == ConsistencyLevel.One;
 
     /// <summary>Takes the levels that its client has chosen, else that of its user, else those of the node.</summary>
     internal void UpdateLevels()

@@ -136,6 +136,20 @@ public sealed class TruncationTests : IDisposable
         _stage.AllShouldAnswer("LRANGE jobs 0 -1", "[y]");
     }
 
+    [Fact]
+    public void A_write_at_level_one_does_not_wait_and_is_kept()
+    {
+        _stage.Mute();
+        var replies = Nodes.Send(Leader, "CONSISTENCY one", "SET a 1");
+        Nodes.Run(seconds: 0.01);
+        replies.Count.ShouldBe(2);
+        _stage.KillLeader();
+
+        _stage.Return();
+
+        _stage.AllShouldAnswer("GET a", "1");
+    }
+
     private void ShouldHaveFirstData(int keys = 6)
     {
         _stage.AllShouldAnswer("DBSIZE", $"{keys}");

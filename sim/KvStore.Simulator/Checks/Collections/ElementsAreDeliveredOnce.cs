@@ -56,8 +56,9 @@ internal sealed class ElementsAreDeliveredOnce(RunView view) : Invariant(view)
     {
         foreach (var pushed in ElementCalls.Pushed(operation))
         {
-            var isStored = View.Elements.Last.ContainsKey(ValueText.LastNumber(pushed)!.Value);
-            if (isStored && operation.Outcome == Outcome.Failed)
+            var isStored = View.Elements.Last.TryGetValue(ValueText.LastNumber(pushed)!.Value, out var stored);
+            // The successor answers without a run beyond the boundary.
+            if (isStored && operation.Outcome == Outcome.Failed && !View.Boundaries.IsBeyond(stored!.Written))
                 Fail($"a refused push was stored: {operation}");
             if (!isStored && operation.Outcome == Outcome.Ok)
                 Fail($"an acknowledged push is in no mutation: {operation}");

@@ -2,6 +2,7 @@ using KvStore.Core;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.MutationStreams;
 using KvStore.Simulator.Clients;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Ledgers;
@@ -25,7 +26,7 @@ internal sealed class CopiesSurviveALoss(RunView view) : Invariant(view)
 
     public override string Name => "copies survive a loss";
 
-    public override bool Applies => View.Plan.Replica.WaitsForCopy;
+    public override bool Applies => View.Plan.HasCopies;
 
     public override void OnEnding(Machine machine)
     {
@@ -48,7 +49,10 @@ internal sealed class CopiesSurviveALoss(RunView view) : Invariant(view)
             return;
         // A plain write that ran again is in two mutations, of which either may be lost.
         var mayRepeat = View.Plan is { HidesLosses: false, Workload.RepeatsPlainWrites: true };
-        var values = mayRepeat ? [] : Writes.Done(operation).Concat(Reads.Of(operation));
+        // Under auto, a read at level one waits for nothing. Nor does any read at a node that refuses writes.
+        var mayReadDirty = View.Plan is { Replica.WaitsForCopy: false, Workload.HasLevelOneCommands: true }
+            || View.Cluster.Machines[operation.Machine].Process?.Replica?.CopyWait.State == CopyState.Refusing;
+        var values = mayRepeat ? [] : Writes.Done(operation).Concat(mayReadDirty ? [] : Reads.Of(operation));
         foreach (var (_, value) in values)
         {
             if (ValueText.LastNumber(value) is { } number)

@@ -44,7 +44,7 @@ internal sealed class FailoverIsQuick(RunView view) : Invariant(view)
         if (CollectionCommands.Blocks(operation.Arguments) || (!_hasFailoversOnly && !WasCutOff(operation)))
             return;
         // A node without a peer waits one leader timeout for a copy.
-        var copyMs = View.Plan.Replica.WaitsForCopy ? View.Plan.Replica.LeaderTimeoutMs : 0;
+        var copyMs = View.Plan.HasCopies ? View.Plan.Replica.LeaderTimeoutMs : 0;
         var waited = View.Now - operation.Call - TimeSpan.FromMilliseconds(copyMs);
         Checked();
         if (waited > Limit && waited > Limit + WaitForVoters(operation) + (RoutedLimit * CountRouted(operation)))

@@ -94,7 +94,7 @@ internal sealed class IndexChangesStay(RunView view) : Invariant(view)
             return change.Outcome == Outcome.Ok ? returned : TimeSpan.MaxValue;
         // Definitions need no leader, so a node that has resumed takes changes before it has rejoined.
         if (change.Outcome == Outcome.Ok)
-            return returned < outage.BackAt ? returned : outage.Until;
+            return returned < outage.BackAt || returned > outage.Until ? returned : outage.Until;
         var decided = change.Call < outage.SucceededAt ? outage.SucceededAt.Value + Spreading : outage.Until;
         return decided > returned ? decided : returned;
     }

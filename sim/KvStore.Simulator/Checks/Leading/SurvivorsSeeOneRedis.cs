@@ -1,3 +1,4 @@
+using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Simulator.Checks.Answers;
 using KvStore.Simulator.Clients;
@@ -21,6 +22,9 @@ internal sealed class SurvivorsSeeOneRedis(RunView view) : Invariant(view)
 {
     private static readonly string[] Failures = [.. CalmClustersAnswer.Failures, "NOREPLICAS", "UNBLOCKED"];
 
+    /// <summary>A new cluster has no majority yet. The first loss comes a second after this.</summary>
+    private static readonly TimeSpan Forming = TimeSpan.FromSeconds(5);
+
     public override string Name => "survivors see one Redis";
 
     // Level all needs the failed node too.
@@ -29,10 +33,12 @@ internal sealed class SurvivorsSeeOneRedis(RunView view) : Invariant(view)
 
     public override void OnReturned(ClientOperation operation)
     {
-        if (View.OutageDuring(operation) is not null || IsAbandoned(operation))
+        if (operation.Call < Forming || View.OutageDuring(operation) is not null || IsAbandoned(operation))
             return;
         if (operation.Reply is null)
             Fail($"a surviving node closed the connection, or did not reply in time: {operation}");
+        if (MayBeAtLevelOneElsewhere(operation) && Omit("writes at level one that a node of another group has run"))
+            return;
         if (HasFailed(operation))
             Fail($"a command failed at a surviving node: {operation}");
         if (!View.Machines.Any(machine => machine.Outages.Exists(outage => operation.Call <= outage.Until)))
@@ -46,6 +52,11 @@ internal sealed class SurvivorsSeeOneRedis(RunView view) : Invariant(view)
         if (View.History.SurplusReply is { } surplus)
             Fail($"a client got a reply too many: {surplus}");
     }
+
+    // With kv.consistency.local = all, any replica of that group runs a plain write, and leaves no receipt.
+    private bool MayBeAtLevelOneElsewhere(ClientOperation operation) =>
+        View.Plan is { Groups: > 1, Workload: { HasDefaultLevels: true, Local: LocalCommands.All } }
+        && operation.Reply!.ToString().Contains("a node of the key's group failed", StringComparison.Ordinal);
 
     private static bool IsAbandoned(ClientOperation operation) =>
         operation.Reply is null && CollectionCommands.BlocksForever(operation.Arguments);

@@ -20,7 +20,7 @@ internal sealed class UncopiedWritesStayLost(RunView view) : Invariant(view)
 
     public override string Name => "uncopied writes stay lost";
 
-    public override bool Applies => View.Plan is { HasRecoveries: true, Replica.WaitsForCopy: true };
+    public override bool Applies => View.Plan is { HasRecoveries: true, HasCopies: true };
 
     public override void OnEnding(Machine machine)
     {
@@ -69,6 +69,11 @@ internal sealed class UncopiedWritesStayLost(RunView view) : Invariant(view)
     {
         if (replica.Status.LastNumber <= replica.CopyWait.Released)
             return;
+        if (!replica.CopyWait.HasBoundaries)
+        {
+            Omit("failovers before protocol 20");
+            return;
+        }
         var others = replica.Status.Registry.Current.Where(entry => entry.Incarnation != replica.Incarnation);
         _deposed.TryAdd(replica.Incarnation, new(machine, replica.CopyWait.Released, [.. others.Select(e => e.Incarnation)]));
     }

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using KvStore.Core.Memory;
 using KvStore.Core.Storage;
 using KvStore.Core.Storage.Documents;
@@ -67,6 +66,4 @@ internal sealed record PatchChain(byte[] Name, List<(VersionStamp Version, long 
         }
         return new(RecordKind.Value, document.Version, replaced, document.ExpiresAtMs, Name, document.Value);
     }
-
-    [MethodImpl(MethodImplOptions.NoInlining)]
 }

@@ -12,6 +12,8 @@ namespace KvStore.Core.Replication.MutationStreams;
 // reply. Requests from other groups do wait. Commands that show no data, such as PING and INFO, never wait, and neither
 // do messages and keyspace events.
 //
+// Under auto, commands at level one do not wait, and neither do those that kv.consistency.local keeps on their node.
+//
 // If no peer confirms within the leader timeout, which a long command extends, the node replies alone. It keeps asking,
 // and waits again once a peer keeps up. With min-replicas-to-write, the waiting writes get TIMEOUT instead, and new
 // ones are refused.
@@ -50,11 +52,11 @@ public sealed class CopyWait
     internal CopyWait(ReplicaContext context, Peers peers, MutationStream stream)
     {
         (_context, _peers, _stream, _origin) = (context, peers, stream, context.Identity.Incarnation);
-        IsWanted = context.Settings.WaitsForCopy;
+        Mode = context.Settings.CopyMode;
     }
 
     /// <summary>The setting <c>kv.consistency.wait-for-copy</c>.</summary>
-    public bool IsWanted
+    public CopyMode Mode
     {
         get;
         set
@@ -63,6 +65,9 @@ public sealed class CopyWait
             Update();
         }
     }
+
+    /// <summary>False if the setting is off, or is auto before protocol 20.</summary>
+    public bool IsWanted => Mode == CopyMode.On || HasBoundaries;
 
     /// <summary>Whether writes are refused where they would otherwise be acknowledged without a copy.</summary>
     public bool RefusesAlone
@@ -96,11 +101,14 @@ public sealed class CopyWait
     /// <summary>False for the only replica of its group.</summary>
     public bool HasWitnesses => _witnesses.Length > 0;
 
-    /// <summary>True if the setting is on, and a failover has a boundary and receipts.</summary>
-    public bool HasBoundaries => IsWanted && _context.Has(Capability.Boundaries);
+    /// <summary>True if a failover has a boundary and receipts.</summary>
+    public bool HasBoundaries => Mode != CopyMode.Off && _context.Has(Capability.Boundaries);
 
-    /// <summary>True if <see cref="RenewPromise"/> must precede the next reply that shows data.</summary>
+    /// <summary>True if <see cref="RenewPromise"/> must precede the next reply that waits.</summary>
     public bool IsPromiseOutdated => MayPromise ? Logged?.Origin != _origin : Logged is not null;
+
+    /// <summary>True if <see cref="EndPromise"/> must precede the reply to a write that does not wait.</summary>
+    public bool HasPromise => Logged is not null;
 
     internal bool NeedsFlush => _isRequestDue;
 
@@ -128,7 +136,11 @@ public sealed class CopyWait
     /// Logs what replies wait for from now on. Until then the last promise holds, also that of an earlier process, so a
     /// node that has answered nobody can still drop its writes.
     /// </summary>
-    public void RenewPromise() => Log(after: Last, MayPromise ? _witnesses : []);
+    /// <param name="after">The last mutation that an earlier reply may have shown.</param>
+    public void RenewPromise(long after) => Log(after, MayPromise ? _witnesses : []);
+
+    /// <summary>Logs that a write is acknowledged without a copy, so that no boundary drops it.</summary>
+    public void EndPromise() => Log(Last, []);
 
     /// <summary>Asks all peers, from the next flush on and until one of them confirms quickly.</summary>
     public void Hedge()
@@ -202,8 +214,8 @@ public sealed class CopyWait
         if (State <= CopyState.Pending)
             (_isOverdue, _isRequestDue, _requested, _open) = (false, false, 0, null);
         // The replies that wait are about to leave.
-        if (!NeedsCopies && _awaited > _confirmed && IsPromiseOutdated)
-            RenewPromise();
+        if (!NeedsCopies && _awaited > _confirmed && HasPromise)
+            EndPromise();
     }
 
     private CopyState FindState()

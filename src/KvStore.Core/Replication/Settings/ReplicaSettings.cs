@@ -117,8 +117,15 @@ public sealed record ReplicaSettings
     /// </summary>
     public long FollowClientsMs { get; init; } = UsualFollowClientsMs;
 
-    /// <summary><c>kv.consistency.wait-for-copy</c>: the first value of <see cref="CopyWait.IsWanted"/>.</summary>
-    public bool WaitsForCopy { get; init; }
+    /// <summary>Whether <see cref="CopyMode"/> is on. False turns it off.</summary>
+    public bool WaitsForCopy
+    {
+        get => CopyMode == CopyMode.On;
+        init => CopyMode = value ? CopyMode.On : CopyMode.Off;
+    }
+
+    /// <summary><c>kv.consistency.wait-for-copy</c>: the first value of <see cref="CopyWait.Mode"/>.</summary>
+    public CopyMode CopyMode { get; init; }
 
     /// <summary>The share of the load that counts as nearly all.</summary>
     public int FollowClientsPercent { get; init; } = 90;
