@@ -5,8 +5,10 @@ safety_modes=(
   "" --quorum --linearizable --leader "--leader --calm"
   "--resets "{--leader,--collections,"--groups --leader"}
   "--losses "{--leader,--collections,"--groups --leader","--groups --collections","--leader --forgets"}
-  --recoveries{," --collections"," --groups"}
-  "--copies "{--leader,--collections,"--leader --forgets",--linearizable}
+  "--losses --leader "{--pipelines,--linearizable}
+  --recoveries{," --collections"," --groups"," --copies"," --copies --collections"}
+  "--copies "{--leader,--collections,"--leader --forgets",--linearizable,--watch,"--modules --leader"}
+  "--copies "{"--groups --leader","--groups --collections","--cold --leader --bulk","--resets --leader"}
   --collections{," --calm"," --linearizable"," --linearizable --calm"}
   --groups{," --calm"," --quorum"," --linearizable"," --leader"," --leader --calm"}
   "--groups --collections"{," --calm"," --linearizable"}
@@ -21,7 +23,7 @@ safety_modes=(
   "--disasters "{--quorum,--linearizable}
   "--disasters --groups"{," --linearizable"," --collections"," --pins --leader"}
 )
-upgrade_modes=("--upgrades "{--forgets,"--leader --calm",--linearizable,--groups})
+upgrade_modes=("--upgrades "{--forgets,"--leader --calm",--linearizable,--groups,"--leader --copies"})
 
 # sweep OPTIONS MODE...: the plan of each failing seed is saved with the step's output.
 sweep() {

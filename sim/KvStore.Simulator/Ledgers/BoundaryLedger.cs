@@ -21,7 +21,8 @@ internal sealed class BoundaryLedger(SimulatedCluster cluster)
         return written.Number > _recorded.GetValueOrDefault(written.Origin, long.MaxValue);
     }
 
-    public bool IsDropped(Written written) => written.Number > _dropped.GetValueOrDefault(written.Origin, long.MaxValue);
+    public bool IsDropped(Written written) =>
+        written.Number > _dropped.GetValueOrDefault(written.Origin, long.MaxValue);
 
     public void OnTruncating(TruncationItem truncation) => _dropped[truncation.Origin] = truncation.End.Number;
 }

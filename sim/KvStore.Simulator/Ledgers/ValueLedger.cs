@@ -32,7 +32,7 @@ internal sealed class ValueLedger(ClientHistory history)
     /// <summary>Notes that a write has run again, because its first node did not answer.</summary>
     public void AddRepeat(long number, Written written) => _repeats[number] = written;
 
-    /// <summary>Notes that a successor has run a write, because the first run is beyond its leader's boundary.</summary>
+    /// <summary>Notes that a successor has run a write, because the first run is beyond a boundary.</summary>
     public void Replace(long number, Written written) => _mutations[number] = written;
 
     /// <summary>By how much all that has been called could have moved a counter, in either direction.</summary>

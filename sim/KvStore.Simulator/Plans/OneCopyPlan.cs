@@ -59,6 +59,8 @@ internal static class OneCopyPlan
                 LeastVoters = size,
                 MemoryLimitBytes = 0,
                 BacklogBytes = AmpleBacklogBytes,
+                // A shorter one asks for an error in place of a failover's pause.
+                QuorumTimeoutMs = new ReplicaSettings().QuorumTimeoutMs,
             },
             Workload = plan.Workload with
             {

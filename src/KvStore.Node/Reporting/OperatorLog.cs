@@ -1,7 +1,6 @@
 using KvStore.Core;
 using KvStore.Core.Log.Reading;
 using KvStore.Core.Replication;
-using KvStore.Core.Replication.Lifecycle;
 using KvStore.Core.Replication.Membership;
 
 namespace KvStore.Node.Reporting;

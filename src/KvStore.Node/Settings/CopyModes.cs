@@ -12,6 +12,7 @@ internal static class CopyModes
     /// <summary>Those of CONFIG, in the order of the modes.</summary>
     public static readonly string[] Choices = ["no", Auto, "yes"];
 
+    /// <summary>Reads the setting.</summary>
     /// <exception cref="NodeSettingsException">It is neither auto nor a switch.</exception>
     public static CopyMode Read(Config config)
     {

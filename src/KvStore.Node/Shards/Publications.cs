@@ -13,7 +13,7 @@ internal sealed class Publications
     /// <summary>The other peers of a busy node lag by about this much more.</summary>
     private const long MaxDelayMs = 1;
 
-    /// <summary>The last mutations of a burst wait this long, because a timer for each publication costs too much.</summary>
+    /// <summary>The last mutations of a burst wait this long, since a timer for each costs too much.</summary>
     private const long TrailingMs = 10;
 
     /// <summary>Sending a larger message twice costs more than its publication.</summary>

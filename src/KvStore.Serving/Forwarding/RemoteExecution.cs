@@ -52,7 +52,7 @@ namespace KvStore.Serving.Forwarding;
 //
 // A command waits only for a limited time. By default:
 //
-//   for a leader that it only prefers, in an outage   the leader timeout, and then it runs on a replica
+//   for a leader that it only prefers, in an outage   the leader timeout or an election, then it runs on a replica
 //   for a leader, or at one for a follower's writes   5 s, then NOLEADER
 //   for its leader's writes, after the reply          5 s, then TIMEOUT
 //   for writes that another group has named           2 s, then it goes on

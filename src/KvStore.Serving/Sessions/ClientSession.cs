@@ -259,7 +259,7 @@ public sealed partial class ClientSession : ICommandClient
     // Neither a round's draft nor a read that its barrier has admitted can wait.
     bool ICommandClient.MayRunInSlices(CommandSpec spec) => !IsInRounds && (Batch.Read is null || !spec.HasKeys);
 
-    /// <summary>Whether its plain writes, or its plain reads, stay on their node even while that has a leader.</summary>
+    /// <summary>Whether its plain writes, or plain reads, stay on their node even if there is a leader.</summary>
     public bool StaysLocal(bool isWrite) =>
         (isWrite ? PreferredLevels.Write : PreferredLevels.Read) == ConsistencyLevel.One;
 

@@ -53,6 +53,17 @@ public sealed class MomentChoiceTests
     }
 
     [Fact]
+    public async Task A_dropped_write_is_in_the_moments_before_its_truncation_only()
+    {
+        var step = new TruncationItem(new(1), new(1, 1), IsLast: false, ["a"u8.ToArray(), "b"u8.ToArray()]);
+        var node = Node().At(20, Set(1, "a=1")).At(30, Set(2, "a=2"), Set(3, "b=2"))
+            .At(40, step, Entry(1, "a=1")).At(50, step with { IsLast = true, Names = [] });
+
+        (await RestoreAsync(45, node)).ShouldBe(["a=2", "b=2"]);
+        (await RestoreAsync(55, node)).ShouldBe(["a=1"]);
+    }
+
+    [Fact]
     public async Task A_repeated_write_stays_deleted_after_its_tombstone_was_collected()
     {
         var node = Node().Seal();

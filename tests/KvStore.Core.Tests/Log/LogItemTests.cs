@@ -44,6 +44,8 @@ public sealed class LogItemTests
         new FlushMarkerItem(new(2, new(3)), Database: null),
         new CopyWaitItem(new(5), 1_234, [new(6), new(7)]),
         new RoomsItem(1, [new("n", 2, 3, 4)]),
+        new BoundariesItem([new(new(1), 2, BoundaryPhase.Recorded, new(3, 4), 5) { Witnesses = [new(6)] }]),
+        new TruncationItem(new(1), new(2, 3), IsLast: true, [[4, 5]]),
     ];
 
     [Theory]
@@ -76,6 +78,12 @@ public sealed class LogItemTests
             "230500000000000000D2040000000000000200000006000000000000000700000000000000", "protocol 19");
         Convert.ToHexString(Encode(items[30])).ShouldBe(
             "24010000000000000001000000016E020000000000000003000000000000000400000000000000", "protocol 20");
+        Convert.ToHexString(Encode(items[31])).ShouldBe(
+            "2501000000" + "0100000000000000" + "0200000000000000" + "01" + "0300000000000000" + "0400000000000000"
+                + "0500000000000000" + "010000000600000000000000",
+            "protocol 20");
+        Convert.ToHexString(Encode(items[32])).ShouldBe(
+            "260100000000000000020000000000000003000000000000000101000000020000000405", "protocol 20");
     }
 
     [Theory]

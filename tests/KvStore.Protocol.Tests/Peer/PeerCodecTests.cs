@@ -276,6 +276,19 @@ public sealed class PeerCodecTests
     }
 
     [Fact]
+    public void A_status_ends_with_its_boundaries_also_when_it_is_relayed()
+    {
+        var boundary = new Boundary(new(1), 2, BoundaryPhase.Recorded, new(3, 4), 5) { Witnesses = [new(6)] };
+        var status = new ReplicaStatus(new(7), "", "", Ready: true, 0, Vector) { Boundaries = [boundary] };
+        var relayed = new RelayedStatus(new(8), status);
+
+        var read = (RelayedStatus)PeerCodec.Decode(PeerCodec.Encode(relayed), PeerCodec.Manifest(relayed));
+
+        read.Status.Boundaries.ShouldHaveSingleItem().Witnesses.ShouldBe(boundary.Witnesses);
+        (read.Status.Boundaries[0] with { Witnesses = boundary.Witnesses }).ShouldBe(boundary);
+    }
+
+    [Fact]
     public void A_time_that_no_clock_has_is_refused_wherever_it_stands()
     {
         var never = new VersionStamp(HybridClock.Limit, new(7));

@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.Context;
 using static KvStore.Simulator.Tests.Runs.FaultyDiskStage;
 
 namespace KvStore.Simulator.Tests.Runs;
@@ -10,7 +11,7 @@ public sealed class CopySettingTests
     {
         using var stage = new FaultyDiskStage(3);
         var (odd, other) = (stage.Followers[0], stage.Leader);
-        ReplicaOf(odd).CopyWait.IsWanted = true;
+        ReplicaOf(odd).CopyWait.Mode = CopyMode.On;
         stage.Ask(odd, "INFO doctor").ShouldContain("kv.consistency.wait-for-copy:yes\r\n");
         stage.Ask(other, "INFO doctor").ShouldContain("kv.consistency.wait-for-copy:no\r\n");
 

@@ -9,9 +9,11 @@ public sealed class ReceiptTests : IDisposable
 
     private readonly FailoverStage _stage = new();
 
-    public ReceiptTests() => Nodes.Ask(_stage.Leader, "SET n 0", "RPUSH jobs x y", $"SCRIPT LOAD {Script.Split(' ')[1]}");
+    public ReceiptTests() =>
+        Nodes.Ask(_stage.Leader, "SET n 0", "RPUSH jobs x y", $"SCRIPT LOAD {Script.Split(' ')[1]}");
 
-    public static TheoryData<int, bool> CallersAndCopies => new() { { 0, false }, { 0, true }, { 1, false }, { 1, true } };
+    public static TheoryData<int, bool> CallersAndCopies =>
+        new() { { 0, false }, { 0, true }, { 1, false }, { 1, true } };
 
     private FaultyDiskStage Nodes => _stage.Nodes;
 
@@ -90,7 +92,8 @@ public sealed class ReceiptTests : IDisposable
     {
         Nodes.Ask(_stage.Leader, "SETRANGE large 2000000 x");
 
-        var replies = LoseReplies(0, isCopied: true, "CONSISTENCY leader", "INCR n", "GETSET large y", "GET n", "DEL x");
+        var replies = LoseReplies(
+            0, isCopied: true, "CONSISTENCY leader", "INCR n", "GETSET large y", "GET n", "DEL x");
 
         (replies[1], replies[3]).ShouldBe(("1", "1"));
         replies[2].ShouldStartWith("TIMEOUT");

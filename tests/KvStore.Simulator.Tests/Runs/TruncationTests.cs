@@ -13,7 +13,8 @@ public sealed class TruncationTests : IDisposable
     public TruncationTests()
     {
         // The deletion lets the watermark pass these writes, which a session would then refuse.
-        Nodes.Ask(Leader, "MSET a 100 b 100 c 100", "RPUSH jobs x y", "HSET h f 1 g 2", "SET lease 1 EX 900", "DEL warm");
+        Nodes.Ask(Leader, "MSET a 100 b 100 c 100", "RPUSH jobs x y", "HSET h f 1 g 2");
+        Nodes.Ask(Leader, "SET lease 1 EX 900", "DEL warm");
         Nodes.Run(seconds: 5);
     }
 

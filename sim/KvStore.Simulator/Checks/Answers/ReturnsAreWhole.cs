@@ -1,7 +1,6 @@
 using System.Text;
 using KvStore.Core;
 using KvStore.Core.Replication;
-using KvStore.Core.Replication.Lifecycle;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;

@@ -25,7 +25,7 @@ internal sealed class IndexChangesStay(RunView view) : Invariant(view)
         var operations = View.History.Operations;
         var flushes = operations.Where(static o => o.Command is "FLUSHALL" or "FLUSHDB").ToList();
         var lists = operations.Where(o => o is { Command: "FT._LIST", Outcome: Outcome.Ok } && IsAtSurvivor(o))
-            .Select(static o => (By: o, Names: o.Reply!.Items.Select(static name => name.ToString()).ToHashSet()))
+            .Select(static o => (By: o, Names: o.Reply!.Items.Select(static name => name.ToString()).ToList()))
             .ToList();
         var byName = operations.Where(static o => o.Command is "FT.CREATE" or "FT.DROPINDEX")
             .GroupBy(static o => o.Arguments[1], StringComparer.Ordinal);

@@ -1,13 +1,14 @@
 using KvStore.Node.Disk;
 using KvStore.Node.Log;
 using KvStore.Simulator.Clients;
+using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Ledgers;
 
 namespace KvStore.Simulator.Checks.Leading;
 
 /// <summary>
 /// Under fsync always, the leader completes a sync between a write and its reply. The gateway's own sync hides most of
-/// that wait, so a power cut would rarely fall into it.
+/// that wait, so a power cut would rarely fall into it. A reply from a lost leader's receipt needs a survivor's sync.
 /// </summary>
 internal sealed class RepliesWaitForTheLog(RunView view) : Invariant(view)
 {
@@ -29,6 +30,15 @@ internal sealed class RepliesWaitForTheLog(RunView view) : Invariant(view)
         if (origin?.Process!.Disk is { } log && !_unanswered.TryAdd(number, [(log, log.Answerable)])
             && View.Plan is { IsCalm: false, Workload.RepeatsPlainWrites: true })
             _unanswered[number].Add((log, log.Answerable));
+    }
+
+    public override void OnEnding(Machine machine)
+    {
+        if (machine.Process!.Replica is not { CopyWait.HasBoundaries: true })
+            return;
+        var survivors = View.Running.Where(other => other != machine).Select(static other => other.Process!.Disk);
+        foreach (var runs in _unanswered.Values.Where(runs => runs.Exists(run => run.Log == machine.Process.Disk)))
+            runs.AddRange(survivors.OfType<StoreDisk>().Select(static log => (log, log.Answerable)));
     }
 
     public override void OnReturned(ClientOperation operation)

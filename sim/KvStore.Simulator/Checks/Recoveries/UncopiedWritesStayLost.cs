@@ -74,8 +74,8 @@ internal sealed class UncopiedWritesStayLost(RunView view) : Invariant(view)
             Omit("failovers before protocol 20");
             return;
         }
-        var others = replica.Status.Registry.Current.Where(entry => entry.Incarnation != replica.Incarnation);
-        _deposed.TryAdd(replica.Incarnation, new(machine, replica.CopyWait.Released, [.. others.Select(e => e.Incarnation)]));
+        var others = replica.Status.Registry.Current.Select(static e => e.Incarnation).Except([replica.Incarnation]);
+        _deposed.TryAdd(replica.Incarnation, new(machine, replica.CopyWait.Released, [.. others]));
     }
 
     private void GoOn(Machine leader)
@@ -104,6 +104,7 @@ internal sealed class UncopiedWritesStayLost(RunView view) : Invariant(view)
         return !tail.Peers.Except(following).Any() || !tail.Peers.Except(heard).Any();
     }
 
+    /// <summary>Writes that no peer has confirmed.</summary>
     /// <param name="Machine">The deposed leader.</param>
     /// <param name="Released">Its last write that a reply may have shown.</param>
     /// <param name="Peers">The processes that could have confirmed a later one.</param>

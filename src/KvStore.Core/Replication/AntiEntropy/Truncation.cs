@@ -14,7 +14,7 @@ namespace KvStore.Core.Replication.AntiEntropy;
 // So a key keeps its dropped value until the right one is here. A removal may uncover further differences, and sessions
 // repeat until one removes nothing. Each step is logged, and a restart goes on from there.
 
-/// <summary>Drops the writes that <see cref="ReplicaStage.Truncation"/> names, and takes their keys from a peer.</summary>
+/// <summary>Drops the writes of <see cref="ReplicaStage.Truncation"/>, and takes their keys from a peer.</summary>
 internal sealed class Truncation(ReplicaContext context, Contents contents, Origins origins)
 {
     /// <summary>Keeps a log item small, however many entries a partition loses.</summary>

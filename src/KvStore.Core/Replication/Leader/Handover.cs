@@ -12,7 +12,7 @@ internal sealed class Handover(ReplicaContext context, Peers peers, MutationStre
 
     private Boundaries Boundaries => stream.Origins.Boundaries;
 
-    private IEnumerable<Boundary> Proposals => Boundaries.All.Where(IsProposal);
+    private List<Boundary> Proposals => Boundaries.Proposals;
 
     /// <summary>Takes the proposals of the claimant that this replica follows. Its next status answers them.</summary>
     public void Answer(Peer leader)
@@ -24,7 +24,7 @@ internal sealed class Handover(ReplicaContext context, Peers peers, MutationStre
         Adopt(leader);
         // Their claimant has stepped down.
         if (leader.Leader.IsActive && leader.Status!.Leader.IsActive)
-            Proposals.ToList().ForEach(Boundaries.Lift);
+            Proposals.ForEach(Boundaries.Lift);
     }
 
     /// <summary>Collects the answers and fetches the writes. True once there is nothing more to wait for.</summary>
@@ -37,7 +37,7 @@ internal sealed class Handover(ReplicaContext context, Peers peers, MutationStre
         var open = Proposals.Where(proposal => MayRecord(proposal.Origin, live) && !IsComplete(proposal)).ToList();
         foreach (var proposal in open)
             stream.Causality.Fetch(new VersionVector([new(proposal.Origin, proposal.End)]));
-        var isReady = open.Count == 0 && !Proposals.Any(proposal => stream.Receipts.IsFetching(proposal.Origin));
+        var isReady = open.Count == 0 && !Proposals.Exists(proposal => stream.Receipts.IsFetching(proposal.Origin));
         // A gap that no replica can fill must not hold commands up.
         return isReady || context.RunningMs - _proposedMs >= context.Times.TimeoutMs;
     }
@@ -45,7 +45,7 @@ internal sealed class Handover(ReplicaContext context, Peers peers, MutationStre
     /// <summary>Records the proposals that are complete, and lifts the others. The first command may follow.</summary>
     public void Conclude(List<Peer> live)
     {
-        foreach (var proposal in Proposals.ToList())
+        foreach (var proposal in Proposals)
         {
             if (MayRecord(proposal.Origin, live) && IsComplete(proposal))
                 Record(proposal);
@@ -54,8 +54,6 @@ internal sealed class Handover(ReplicaContext context, Peers peers, MutationStre
         }
         _leaders.Clear();
     }
-
-    private static bool IsProposal(Boundary boundary) => boundary.Phase == BoundaryPhase.Proposed;
 
     private void Propose(Peer lost, List<Peer> live)
     {
@@ -70,7 +68,7 @@ internal sealed class Handover(ReplicaContext context, Peers peers, MutationStre
 
     private void Adopt(Peer peer)
     {
-        foreach (var proposal in peer.Status!.Boundaries.Where(IsProposal))
+        foreach (var proposal in peer.Status!.Boundaries.Where(Boundaries.IsProposal))
             Take(proposal);
     }
 

@@ -132,7 +132,8 @@ public sealed class Leadership
     {
         get
         {
-            if (_election.OutOfReach is not null || _election.Followed is { Leader.IsActive: true, Health.Answers: true })
+            var hasLeader = _election.Followed is { Leader.IsActive: true, Health.Answers: true };
+            if (hasLeader || _election.OutOfReach is not null)
                 return false;
             return _peers.Replicas.MeetsEveryMajority(1 + _peers.All.Count(_peers.IsLive));
         }

@@ -213,7 +213,7 @@ internal sealed class Bootstrap(
             deposition.KeepWrites();
             return;
         }
-        AwaitedMajority = "it has begun to drop its unacknowledged writes, and no node that it sees can repair their keys";
+        AwaitedMajority = "it has begun to drop its unacknowledged writes, and sees no node to repair their keys from";
         context.Founding.AskForConsent(isAsked: true);
     }
 

@@ -34,6 +34,9 @@ internal sealed class Deposition(
             if (peer.Status is { Boundaries.Count: > 0 } status && !peers.HasDivergentHistory(peer))
                 Adopt(status);
         }
+        // It has left the election, and a proposal would keep it from loading.
+        if (!context.Stage.IsServing)
+            Boundaries.Proposals.ForEach(Boundaries.Lift);
         if (context.Stage is not { IsComplete: true, Truncation: null })
             return;
         foreach (var boundary in Boundaries.All)
@@ -59,13 +62,13 @@ internal sealed class Deposition(
     // A proposal is only for its claimant and that one's followers.
     private void Adopt(ReplicaStatus status)
     {
-        foreach (var boundary in status.Boundaries.Where(static b => b.Phase != BoundaryPhase.Proposed))
+        foreach (var boundary in status.Boundaries.Where(static b => !Boundaries.IsProposal(b)))
             Boundaries.Merge(boundary);
     }
 
     private void Heed(Boundary boundary)
     {
-        var tail = stream.Origins.HighestOf(boundary.Origin) - boundary.End.Number;
+        var tail = stream.Origins.CountBeyond(boundary);
         // Only a log that is whole, and that has the promise, can show that.
         var isUnacknowledged = context.Stage.Salvage is null && stream.CopyWait.IsUnacknowledgedBeyond(boundary);
         if (tail > 0 && !isUnacknowledged)

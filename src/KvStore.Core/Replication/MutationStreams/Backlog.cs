@@ -132,7 +132,7 @@ public sealed class Backlog(long maxBytes)
     /// </summary>
     internal List<Mutations> EndingAt(IncarnationId origin, long last)
     {
-        var kept = NewestFirst((from, _) => from == origin).Concat(_receipts.Where(receipt => receipt.Origin == origin));
+        var kept = NewestFirst((from, _) => from == origin).Concat(_receipts.Where(m => m.Origin == origin));
         var messages = new List<Mutations>();
         // A peer may have the same mutations in single messages and in a combined one.
         foreach (var message in kept.OrderByDescending(static message => message.Last).ThenBy(static m => m.First))

@@ -25,8 +25,13 @@ internal sealed class Boundaries(ReplicaContext context, Dictionary<IncarnationI
     /// <summary>Newest first.</summary>
     public IReadOnlyList<Boundary> All { get; private set; } = [];
 
+    /// <summary>A proposal binds only the process that has answered it, and so is not logged.</summary>
+    public List<Boundary> Proposals => [.. All.Where(IsProposal)];
+
     /// <summary>Grows with each change.</summary>
     public long Changes { get; private set; }
+
+    public static bool IsProposal(Boundary boundary) => boundary.Phase == BoundaryPhase.Proposed;
 
     public Boundary? Of(IncarnationId origin)
     {
@@ -52,7 +57,8 @@ internal sealed class Boundaries(ReplicaContext context, Dictionary<IncarnationI
     {
         if (!Restore(boundary))
             return;
-        context.Outbox.PersistNow(new BoundariesItem([boundary]));
+        if (!IsProposal(boundary))
+            context.Outbox.PersistNow(new BoundariesItem([boundary]));
         context.NeedsTick = true;
     }
 

@@ -77,6 +77,16 @@ internal sealed class Origins(ReplicaContext context, Registrations registration
         return progress.Beyond.Count > 0 ? progress.Beyond[^1].Last : progress.Applied + 1;
     }
 
+    /// <summary>How many mutations beyond a recorded boundary are here. Entries without numbers count as one.</summary>
+    public long CountBeyond(Boundary boundary)
+    {
+        var progress = Find(boundary.Origin);
+        var last = progress is { Beyond: [.., var range] } ? range.Last : AppliedOf(boundary.Origin);
+        if (last > boundary.End.Number)
+            return last - boundary.End.Number;
+        return progress?.SeenBeyond > boundary.End.Clock ? 1 : 0;
+    }
+
     public bool HoldsBeyond(IncarnationId origin) => Find(origin)?.HoldsBeyond == true;
 
     /// <summary>

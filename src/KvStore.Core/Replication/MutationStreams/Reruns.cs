@@ -13,7 +13,7 @@ internal sealed class Reruns(ReplicaContext context, Contents contents, Boundari
     /// <summary>A receipt begins with its caller, its client and its request.</summary>
     private const int NameBytes = 24;
 
-    /// <summary>Each connection has at most one request in a failover. Beyond this many, the oldest are forgotten.</summary>
+    /// <summary>A failover has one request per connection at most. Beyond this many, the oldest go.</summary>
     private const int MaxRequests = 16 * 1024;
 
     private readonly Dictionary<ulong, VersionStamp> _ranAt = [];

@@ -76,7 +76,7 @@ internal sealed class ReplicaSnapshot(
         if (context.CopyPromise is { } copyWait)
             claims.Add(copyWait);
         if (origins.Boundaries.All.Count > 0)
-            claims.Add(new BoundariesItem(origins.Boundaries.All));
+            claims.Add(new BoundariesItem([.. origins.Boundaries.All.Except(origins.Boundaries.Proposals)]));
         if (contents.Capacity.Rooms.Item is { } rooms)
             claims.Add(rooms);
         var held = returns.BeginSnapshot();

@@ -1,4 +1,3 @@
-using KvStore.Commands.Execution;
 using KvStore.Core.Binary;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Consensus;

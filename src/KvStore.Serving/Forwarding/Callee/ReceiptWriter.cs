@@ -97,7 +97,9 @@ internal sealed class ReceiptWriter(RemoteSession session, ReceiptStream stream,
     private void Write(ReceiptFlags flags, ReadOnlySpan<byte> replies)
     {
         buffer.CutTo(0);
-        Receipts.Write(buffer, session.Request!.Value, _keptBytes > 0 ? flags | ReceiptFlags.Continues : flags, replies);
+        if (_keptBytes > 0)
+            flags |= ReceiptFlags.Continues;
+        Receipts.Write(buffer, session.Request!.Value, flags, replies);
         stream.Add(buffer.Bytes);
     }
 }

@@ -14,8 +14,8 @@ namespace KvStore.Serving.Forwarding.Callee;
 // It can tell that a request has not run only if it has all mutations that could contain it. Consensus ensures that for
 // a round. At level leader it takes the old leader's boundary (Boundaries), or an orderly handover.
 //
-// An entry of consensus ends with the receipts of its requests (DraftRunner). At level leader a request may take several
-// turns and messages, and each message that has its writes has a receipt with the replies since the last
+// An entry of consensus ends with the receipts of its requests (DraftRunner). At level leader a request may take
+// several turns and messages, and each message that has its writes has a receipt with the replies since the last
 // (ReceiptWriter). The commands without a reply have not run, and go back to the caller.
 
 /// <summary>Names a connection in the whole cluster.</summary>
@@ -162,6 +162,7 @@ internal sealed class Receipts
 
     private static long SizeOf(Receipt receipt) => TableBytes + receipt.Replies.Length;
 
+    /// <summary>A client's last request.</summary>
     /// <param name="Request">The request's number.</param>
     /// <param name="Replies">The replies to its first commands.</param>
     /// <param name="IsWhole">False if a later command has written too.</param>

@@ -172,7 +172,8 @@ internal sealed class RequestWriter(
         BinaryPrimitives.WriteInt64LittleEndian(request[RequestFormat.SinceAt..], handle.Since ??= 0);
         if (handle.Target == Target.Leader)
         {
-            BinaryPrimitives.WriteUInt64LittleEndian(request[RequestFormat.FormerLeaderAt..], handle.FormerLeader.Value);
+            var formerLeader = handle.FormerLeader.Value;
+            BinaryPrimitives.WriteUInt64LittleEndian(request[RequestFormat.FormerLeaderAt..], formerLeader);
             request[RequestFormat.WasBlockedAt] = Convert.ToByte(handle.WasBlocked);
         }
         transport.BeginFrame(FrameKind.Run, handle.Id).Rest(request);

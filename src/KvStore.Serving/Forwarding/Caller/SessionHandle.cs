@@ -103,8 +103,8 @@ internal sealed class SessionHandle(ClientRoutes client, Target target)
     public byte[]? Request { get; set; }
 
     /// <summary>
-    /// A number up to which that request has not run: of the commits for a round, and otherwise of the leader. Null until
-    /// the link has said one.
+    /// A number up to which that request has not run: of the commits for a round, and otherwise of the leader. Null
+    /// until the link has said one.
     /// </summary>
     public long? Since { get; set; }
 
@@ -156,7 +156,7 @@ internal sealed class SessionHandle(ClientRoutes client, Target target)
     /// <summary>True if its request has ended, and the commands without a reply may have run.</summary>
     public bool MayHaveRun => Outcome is RunOutcome.Lost or RunOutcome.Failed;
 
-    /// <summary>The commands that have their own reply. The last reply of a failed request is for all the rest.</summary>
+    /// <summary>The commands that have their own reply. A failed request's last one is for all the rest.</summary>
     public int Answered => Outcome == RunOutcome.Failed ? Replies.Count - 1 : Replies.Count;
 
     /// <summary>Whether a command of its ended request is admitted again, although it may have run.</summary>

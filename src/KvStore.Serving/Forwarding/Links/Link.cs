@@ -14,15 +14,16 @@ namespace KvStore.Serving.Forwarding.Links;
 // callers have ended their links. A leader does that once it has a successor.
 //
 // Two rules make a failure safe:
-// 1. A write that needs the leader is sent again only if it is known not to have run. After a lost link, a request's
-//    commands up to its last write get TIMEOUT, except those that only prefer the leader. The rest are admitted again
-//    (RemoteReplies). Above level leader, the next leader knows from its Receipts whether the request ran.
+// 1. A write that needs the leader runs again only if it is known not to have run. After a lost link, the next leader
+//    knows that from its Receipts. Without them, a request's commands up to its last write get TIMEOUT, except those
+//    that only prefer the leader. The rest are admitted again (RemoteReplies).
 // 2. A write that was given up never runs later. The callee writes only under a Lease, which the caller renews for as
 //    long as its segments are acknowledged. The caller gives a link up only after a reset or the end of the lease. So a
 //    callee that resumes from a pause, or gets a delayed segment, waits for a new lease, and gets a reset instead. To
 //    give up a single write, the caller closes its session, and stops renewing the lease until that is acknowledged.
 //
 // The second rule assumes that a paused machine's monotonic clock goes on, or that its wall clock then steps forward.
+// A leader's boundary ends its group's links at once, because its later writes are dropped.
 //
 // A new link needs one round trip for its first lease. No request can have run before that, so a link to another group
 // that gets no answer ends early if another replica can take its requests (OutgoingLink.IsUnanswered).

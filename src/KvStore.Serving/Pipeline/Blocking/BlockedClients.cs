@@ -19,11 +19,11 @@ namespace KvStore.Serving.Pipeline.Blocking;
 // gets its waiters back, which affects only their order. Later waiters, pops, deletes and reads of the key wait for the
 // offer. Pushes, scripts and transactions do not.
 //
-// At level leader, a pop that was blocked at a lost leader may have been served without its caller hearing of it. So a
-// leader tells its callers when it takes a waiter out of its queues, and sends its position after each write to a key
-// with waiters. The pop goes to the next leader with the last such position (its Doubt). It keeps waiting there only if
-// half of the replicas follow that leader, and the old leader wrote none of its keys after that position. Otherwise it
-// gets TIMEOUT.
+// A pop that was blocked at a lost leader may have been served without its caller hearing of it. The next leader knows
+// that from its Receipts. For a failover without them, a leader tells its callers when it takes a waiter out of its
+// queues, and sends its position after each write to a key with waiters. The pop goes to the next leader with the last
+// such position (its Doubt). It keeps waiting there only if half of the replicas follow that leader, and the old leader
+// wrote none of its keys after that position. Otherwise it gets TIMEOUT.
 //
 // * At a new leader, the waiters of each caller keep their order.
 // * A caller that lags behind the leader beyond its timeout delivers the element before it has applied the pop, unless

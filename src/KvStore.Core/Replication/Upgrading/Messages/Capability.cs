@@ -204,7 +204,7 @@ public readonly record struct Capability(byte Since)
     /// </summary>
     public static Capability Boundaries => new(ProtocolVersion.OneCapacity);
 
-    /// <summary>The peer that confirms copies gets the mutations directly, and their publications are combined.</summary>
+    /// <summary>The confirming peer gets the mutations directly, and their publications are combined.</summary>
     public static Capability EarlyMutations => new(ProtocolVersion.OneCapacity);
 
     /// <summary>Whether a version has it.</summary>
