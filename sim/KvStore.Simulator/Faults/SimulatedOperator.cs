@@ -159,7 +159,10 @@ internal sealed class SimulatedOperator(
     private void GoOnWithoutCompleteCopy(List<Machine> group)
     {
         var replicas = group.ConvertAll(static m => m.Process?.Replica);
-        if (replicas.Exists(static r => r is null or { Status.IsComplete: true } or { Persistence.IsRecovering: true }))
+        if (replicas.Exists(static r => r is null or { Persistence.IsRecovering: true }))
+            return;
+        // A copy that has begun to drop writes may lack the keys that those replaced.
+        if (replicas.Exists(static r => r is { Status.IsComplete: true, Administration.AwaitsConsent: false }))
             return;
         if (replicas.TrueForAll(static r => r!.Administration.AwaitsSeeds))
             group.ForEach(StopWaitingForSeeds);

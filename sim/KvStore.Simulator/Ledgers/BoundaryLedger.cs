@@ -12,14 +12,20 @@ internal sealed class BoundaryLedger(SimulatedCluster cluster)
     private readonly Dictionary<IncarnationId, long> _recorded = [];
     private readonly Dictionary<IncarnationId, long> _dropped = [];
 
+    private IEnumerable<Boundary> Known =>
+        cluster.Machines.SelectMany(static machine => machine.Process?.LastReplica?.Status.Boundaries ?? []);
+
     /// <summary>Whether a successor has gone on without a write, and so may have run its request again.</summary>
     public bool IsBeyond(Written written)
     {
-        var known = cluster.Machines.SelectMany(static m => m.Process?.LastReplica?.Status.Boundaries ?? []);
-        foreach (var boundary in known.Where(static boundary => boundary.Phase == BoundaryPhase.Recorded))
+        foreach (var boundary in Known.Where(static boundary => boundary.Phase == BoundaryPhase.Recorded))
             _recorded.TryAdd(boundary.Origin, boundary.End.Number);
         return written.Number > _recorded.GetValueOrDefault(written.Origin, long.MaxValue);
     }
+
+    /// <summary>Whether such a write has merged after all, because its leader could not drop it.</summary>
+    public bool HasMerged(Written written) => IsBeyond(written) && Known.Any(
+        boundary => boundary.Origin == written.Origin && boundary.Phase == BoundaryPhase.Lifted);
 
     public bool IsDropped(Written written) =>
         written.Number > _dropped.GetValueOrDefault(written.Origin, long.MaxValue);

@@ -167,6 +167,21 @@ public sealed class UpgradeTests : FixtureSpec
         replica.Data.Live.TryGet("kept"u8, out _).ShouldBeTrue();
     }
 
+    [Fact]
+    public async Task A_folder_with_a_truncation_has_its_boundary_and_no_dropped_write()
+    {
+        using var disk = new FileDisk(Path.Combine(await ExtractAsync("protocol20-boundaries"), "data", "n1"));
+        var id = FolderIdentity.Find(disk.Folder)!.Replica;
+        using var replica = new Replica(new() { Name = "n1", Durable = true }, new(1), hashSeed: 1, member: "", id);
+        using var recovery = new Recovery(disk, id);
+
+        recovery.Step(int.MaxValue, new ReplicaSink(replica)).ShouldBeTrue();
+
+        replica.Status.Boundaries.ShouldHaveSingleItem().Witnesses.Count.ShouldBe(2);
+        replica.Data.Live.TryGet("key:2"u8, out _).ShouldBeTrue();
+        replica.Data.Live.TryGet("new"u8, out _).ShouldBeFalse();
+    }
+
     [Theory]
     [InlineData("protocol17-history")]
     [InlineData("protocol17-flushdb")]

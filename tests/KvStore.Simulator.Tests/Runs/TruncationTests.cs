@@ -138,6 +138,46 @@ public sealed class TruncationTests : IDisposable
     }
 
     [Fact]
+    public void A_follower_that_lacks_an_acknowledged_write_repairs_no_key()
+    {
+        // The youngest process does not take over, and the lowest address is the first donor.
+        var (lagging, holder) = (_stage.Followers[0], _stage.Followers[1]);
+        _stage.Cluster.Kill(lagging);
+        _stage.Cluster.Start(lagging);
+        Nodes.Run(seconds: 60);
+        _stage.Mute(except: holder);
+        Nodes.Ask(Leader, "SET a acknowledged").ShouldBe("OK");
+        _stage.Mute();
+        Nodes.Send(Leader, "SET a dropped");
+        Nodes.Run(seconds: 0.01);
+        _stage.Cluster.Kill(Leader);
+        RunUntil(() => ReplicaOf(lagging).Status.Boundaries.Any(static b => b.Witnesses.Count > 0));
+        _stage.Cluster.Network.MendAll();
+        _stage.Cluster.Network.Cut(holder.Name, lagging.Name);
+
+        _stage.Cluster.Start(Leader);
+        RunUntil(() => Leader.Process is { Replica.Ready: true });
+
+        Nodes.Ask(Leader, "CONSISTENCY READ one", "GET a").ShouldBe("acknowledged");
+    }
+
+    [Fact]
+    public void A_node_that_starts_before_its_peers_still_drops_its_writes()
+    {
+        _stage.DieWithTail(Transfer);
+        _stage.Cluster.Start(Leader);
+        RunUntil(() => Leader.Process is { Replica.Status.Counters.Truncated: > 0 });
+        Array.ForEach([Leader, .. _stage.Followers], _stage.Cluster.Kill);
+
+        _stage.Return();
+        ReplicaOf(Leader).Ready.ShouldBeFalse();
+        Array.ForEach(_stage.Followers, machine => _stage.Cluster.Start(machine));
+        Nodes.Run(seconds: 60);
+
+        ShouldHaveFirstData();
+    }
+
+    [Fact]
     public void A_write_at_level_one_does_not_wait_and_is_kept()
     {
         _stage.Mute();
@@ -149,6 +189,13 @@ public sealed class TruncationTests : IDisposable
         _stage.Return();
 
         _stage.AllShouldAnswer("GET a", "1");
+    }
+
+    private void RunUntil(Func<bool> isReached)
+    {
+        for (var step = 0; step < 300_000 && !isReached(); step++)
+            Nodes.Run(seconds: 0.0001);
+        isReached().ShouldBeTrue();
     }
 
     private void ShouldHaveFirstData(int keys = 6)

@@ -73,11 +73,17 @@ internal sealed class NothingOutOfThinAir(RunView view) : Invariant(view)
                 Fail($"{where}: no client has written {Shown(piece)} of {key}");
             else if (!Wrote(writer, key, piece))
                 Fail($"{where}: {Shown(piece)} of {key} is not what was written: {writer}");
+            else if (writer.Outcome == Outcome.Failed && HasMergedAfterRerun(number))
+                Omit("first runs that merged after their boundary was lifted");
             else if (writer.Outcome == Outcome.Failed)
                 Fail(
                     $"{where}: {Shown(piece)} of {key} is there, and its writer was told that nothing was changed: {writer}");
         }
     }
+
+    // "Uncopied writes stay lost" checks that a boundary is lifted only with a reason.
+    private bool HasMergedAfterRerun(long number) =>
+        View.Values.MutationOf(number) is { } written && View.Boundaries.HasMerged(written);
 
     private static bool Wrote(ClientOperation writer, string key, ReadOnlySpan<char> piece)
     {

@@ -1,7 +1,6 @@
 using KvStore.Node.Disk;
 using KvStore.Node.Log;
 using KvStore.Simulator.Clients;
-using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Ledgers;
 
 namespace KvStore.Simulator.Checks.Leading;
@@ -15,6 +14,9 @@ internal sealed class RepliesWaitForTheLog(RunView view) : Invariant(view)
     // By the number of a value: the log that took it, and how much of that log was synced at the time. A plain write
     // that runs again has several, of which the lost one need not be synced.
     private readonly Dictionary<long, List<(StoreDisk Log, long Synced)>> _unanswered = [];
+
+    // The same for the logs of the other nodes, if the write has a receipt.
+    private readonly Dictionary<long, List<(StoreDisk Log, long Synced)>> _atPeers = [];
 
     public override string Name => "replies wait for the log";
 
@@ -30,15 +32,10 @@ internal sealed class RepliesWaitForTheLog(RunView view) : Invariant(view)
         if (origin?.Process!.Disk is { } log && !_unanswered.TryAdd(number, [(log, log.Answerable)])
             && View.Plan is { IsCalm: false, Workload.RepeatsPlainWrites: true })
             _unanswered[number].Add((log, log.Answerable));
-    }
-
-    public override void OnEnding(Machine machine)
-    {
-        if (machine.Process!.Replica is not { CopyWait.HasBoundaries: true })
+        if (!View.Plan.HasCopies)
             return;
-        var survivors = View.Running.Where(other => other != machine).Select(static other => other.Process!.Disk);
-        foreach (var runs in _unanswered.Values.Where(runs => runs.Exists(run => run.Log == machine.Process.Disk)))
-            runs.AddRange(survivors.OfType<StoreDisk>().Select(static log => (log, log.Answerable)));
+        var logs = View.Running.Where(other => other != origin).Select(static other => other.Process!.Disk);
+        _atPeers.TryAdd(number, [.. logs.OfType<StoreDisk>().Select(static other => (other, other.Answerable))]);
     }
 
     public override void OnReturned(ClientOperation operation)
@@ -47,6 +44,9 @@ internal sealed class RepliesWaitForTheLog(RunView view) : Invariant(view)
         {
             if (ValueText.LastNumber(value) is not { } number || !_unanswered.Remove(number, out var runs))
                 continue;
+            var isWriterLost = !View.Cluster.Running.Any(machine => machine.Process!.Disk == runs[0].Log);
+            if (_atPeers.Remove(number, out var copies) && isWriterLost)
+                runs.AddRange(copies);
             Checked();
             if (runs.TrueForAll(static run => run.Log.Answerable == run.Synced))
                 Fail($"no sync has completed since this write: {operation}");

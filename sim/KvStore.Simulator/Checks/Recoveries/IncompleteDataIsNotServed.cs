@@ -28,7 +28,9 @@ internal sealed class IncompleteDataIsNotServed(RunView view) : Invariant(view)
             return;
         Checked();
         var isCommanded = machine.AcceptsDamage || View.Cluster.Operator.AcceptedParts.ContainsKey(machine.Process!);
-        if (machine.Process!.Replica!.Data.EntryCount is > 0 and var entries && !isCommanded)
+        // Its clients may have written in the same event.
+        var replica = machine.Process!.Replica!;
+        if (replica.Data.EntryCount - replica.Status.LastNumber is > 0 and var entries && !isCommanded)
             Fail($"{machine} serves the {entries} entries that it had loaded, and no operator has told it to");
     }
 }

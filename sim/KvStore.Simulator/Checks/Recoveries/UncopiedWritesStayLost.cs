@@ -18,6 +18,12 @@ internal sealed class UncopiedWritesStayLost(RunView view) : Invariant(view)
     // The last write of each origin with which the next leader went on.
     private readonly Dictionary<IncarnationId, (Machine Machine, long Last)> _kept = [];
 
+    // The leaders that a peer has followed, until they follow another. A follower that is cut off leads only itself.
+    private readonly HashSet<IncarnationId> _followed = [];
+
+    // The folders that had the data when a leader went on.
+    private readonly HashSet<ReplicaId> _holders = [];
+
     public override string Name => "uncopied writes stay lost";
 
     public override bool Applies => View.Plan is { HasRecoveries: true, HasCopies: true };
@@ -47,12 +53,22 @@ internal sealed class UncopiedWritesStayLost(RunView view) : Invariant(view)
     {
         if (machine.Process!.Replica is not { Ready: true } replica)
             return;
+        if (replica.Leadership.Followed is { } leader)
+        {
+            _followed.Add(leader);
+            _followed.Remove(replica.Incarnation);
+        }
         if (replica.CopyWait.State == CopyState.Refusing && IsReplaced(machine))
             NoteTail(machine, replica);
         if (replica.Leadership.IsLeading)
             GoOn(machine);
         foreach (var (origin, kept) in _kept)
         {
+            if (IsLastCopy(kept.Machine, machine, origin) && _kept.Remove(origin))
+            {
+                Omit("writes of a node whose peers have lost their data");
+                continue;
+            }
             Checked();
             if (machine != kept.Machine && NumberAt(replica, origin) is var number && number > kept.Last)
                 Fail($"{machine} has the writes of {kept.Machine} up to {number}, but had gone on after {kept.Last}");
@@ -62,12 +78,18 @@ internal sealed class UncopiedWritesStayLost(RunView view) : Invariant(view)
     private static long NumberAt(Replica replica, IncarnationId origin) =>
         Math.Max(replica.Status.Vector()[origin].Number, replica.Status.Collected[origin].Number);
 
+    // The peers then load from it, tail and all.
+    private bool IsLastCopy(Machine deposed, Machine serving, IncarnationId origin) =>
+        serving == deposed && NumberAt(deposed.Process!.Replica!, origin) > _kept[origin].Last
+        && !View.Recovered.Any(other => other != deposed && _holders.Contains(other.Process!.Replica!.Status.ReplicaId))
+        && View.Recovered.Any(other => other != deposed);
+
     private bool IsReplaced(Machine machine) =>
         View.Recovered.Any(other => other != machine && other.Process!.Replica!.Leadership.IsLeading);
 
     private void NoteTail(Machine machine, Replica replica)
     {
-        if (replica.Status.LastNumber <= replica.CopyWait.Released)
+        if (replica.Status.LastNumber <= replica.CopyWait.Released || !_followed.Contains(replica.Incarnation))
             return;
         if (!replica.CopyWait.HasBoundaries)
         {
@@ -83,8 +105,11 @@ internal sealed class UncopiedWritesStayLost(RunView view) : Invariant(view)
         foreach (var (origin, tail) in _deposed.Where(deposed => deposed.Value.Machine != leader))
         {
             var others = View.Machines.Where(other => other != tail.Machine).Select(static m => m.Process?.LastReplica);
+            _holders.UnionWith(others.OfType<Replica>().Select(static replica => replica.Status.ReplicaId));
             var copied = others.OfType<Replica>().Max(replica => NumberAt(replica, origin));
-            if (HasHeardAll(leader, origin, tail))
+            if (leader.Process!.Replica!.Status.Boundaries.Any(b => b.Origin == origin && b.End.Number > copied))
+                Omit("takeovers with a gap that no survivor could fill");
+            else if (HasHeardAll(leader, origin, tail))
                 _kept.TryAdd(origin, (tail.Machine, Math.Max(tail.Released, copied)));
             else
                 Omit("takeovers that missed a second node");

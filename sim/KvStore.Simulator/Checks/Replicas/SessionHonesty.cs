@@ -1,4 +1,5 @@
 using System.Text;
+using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.MutationStreams;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
@@ -36,6 +37,9 @@ internal sealed class SessionHonesty(RunView view) : Invariant(view)
         _seen.RemoveAll(s => s.HeldBy[0] == machine);
         _objections.RemoveAll(o => o.Giver == machine);
     }
+
+    // No reply has shown those writes, so no client has such a token.
+    public override void OnTruncating(Machine machine, TruncationItem truncation) => OnRebuildBegun(machine);
 
     public override void AtEnd()
     {

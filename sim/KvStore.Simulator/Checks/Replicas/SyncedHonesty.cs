@@ -28,6 +28,13 @@ internal sealed class SyncedHonesty(RunView view) : Invariant(view)
     public override void OnRebuildBegun(Machine machine) =>
         machine.ReportedSynced = machine.ReportedEarlier = VersionVector.Empty;
 
+    // The part that an operator has accepted begins another generation.
+    public override void OnFounded(Machine machine)
+    {
+        if (View.Cluster.Operator.AcceptedParts.ContainsKey(machine.Process!))
+            OnRebuildBegun(machine);
+    }
+
     // No peer has those writes, so none relies on that report.
     public override void OnTruncating(Machine machine, TruncationItem truncation)
     {

@@ -264,8 +264,8 @@ internal sealed partial class SyncReceiver(
     {
         if (registry != peers.Registry.Hash)
             return false;
-        // The donor is about to drop those writes, or to lift their boundary.
-        if (stream.Origins.Boundaries.AreCrossedBy(theirs))
+        // The donor is about to drop those writes or to lift their boundary, or to catch up.
+        if (stream.Origins.Boundaries.AreCrossedBy(theirs) || truncation.IsBehind(theirs, collected))
         {
             GiveUp(session);
             return false;

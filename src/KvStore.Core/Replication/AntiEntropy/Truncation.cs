@@ -15,7 +15,7 @@ namespace KvStore.Core.Replication.AntiEntropy;
 // repeat until one removes nothing. Each step is logged, and a restart goes on from there.
 
 /// <summary>Drops the writes of <see cref="ReplicaStage.Truncation"/>, and takes their keys from a peer.</summary>
-internal sealed class Truncation(ReplicaContext context, Contents contents, Origins origins)
+internal sealed class Truncation(ReplicaContext context, Peers peers, Contents contents, Origins origins)
 {
     /// <summary>Keeps a log item small, however many entries a partition loses.</summary>
     private const int MaxNamesPerItem = 1024;
@@ -23,6 +23,9 @@ internal sealed class Truncation(ReplicaContext context, Contents contents, Orig
     private const int EntriesPerStep = 1024;
 
     private bool _hasRemoved;
+
+    // What this replica had when it met its first donor. Later mutations apply over the dropped ones.
+    private VersionVector? _held;
 
     public bool IsRunning => context.Stage.Truncation is not null;
 
@@ -33,6 +36,23 @@ internal sealed class Truncation(ReplicaContext context, Contents contents, Orig
         context.Stage.Truncation is { } running && origins.Boundaries.IsRecorded(running.Origin) ? running : null;
 
     public bool Drops(in EntryView entry) => Dropped?.Drops(entry.Version.Incarnation, entry.WrittenClock) == true;
+
+    /// <summary>
+    /// Whether a donor lacks a write that a dropped one may have replaced here, and can still get it from another peer.
+    /// </summary>
+    public bool IsBehind(VersionVector donor, VersionVector collected)
+    {
+        if (!IsRunning)
+            return false;
+        foreach (var (origin, held) in _held ??= origins.Vector())
+        {
+            var available = peers.All.Where(peers.IsLive).Select(peer => peer.Vector[origin].Number).DefaultIfEmpty();
+            var needed = Math.Min(Math.Min(held.Number, origins.Boundaries.LimitOf(origin)), available.Max());
+            if (donor[origin].Number < needed && collected[origin].Number < needed)
+                return true;
+        }
+        return false;
+    }
 
     /// <summary>A donor has answered, and can replace what a dropped flush has removed.</summary>
     public void UndoFlush()
@@ -104,6 +124,7 @@ internal sealed class Truncation(ReplicaContext context, Contents contents, Orig
     private void End(TruncationItem step)
     {
         origins.Of(step.Origin).Truncate(step.End);
+        _held = null;
         context.Durability.Forget();
         context.Stage.EndTruncation();
         Keyspace.Changes.Report(ChangeKind.Damaged);

@@ -208,12 +208,14 @@ internal sealed class Bootstrap(
     {
         if (_donors.HasCompleteCandidate() || _donors.MayAnyMemberDonate())
             return;
-        if (!context.Stage.IsPartlyTruncated || context.Founding.PartConsent == Consent.Given)
+        // A node that is alone may only have started before its peers.
+        var isLastCopy = _donors.HavePeersLostTheirData() && !context.Stage.IsPartlyTruncated;
+        if (isLastCopy || context.Founding.PartConsent == Consent.Given)
         {
             deposition.KeepWrites();
             return;
         }
-        AwaitedMajority = "it has begun to drop its unacknowledged writes, and sees no node to repair their keys from";
+        AwaitedMajority = "it must drop its unacknowledged writes, and sees no node to repair their keys from";
         context.Founding.AskForConsent(isAsked: true);
     }
 

@@ -52,6 +52,14 @@ internal sealed class Donors(ReplicaContext context, Peers peers)
     /// <summary>Whether a peer has a complete keyspace, or is still reading its folder.</summary>
     public bool HasCompleteCandidate() => Candidates().Any(static p => p.Complete);
 
+    /// <summary>Whether it hears some peers, and none has a copy that it could use, even with a healthy disk.</summary>
+    public bool HavePeersLostTheirData()
+    {
+        var heard = peers.All.Where(static p => p is { IsReachable: true, IsHeard: true }).ToList();
+        var copies = heard.Where(p => p.Complete && !peers.HasDivergentHistory(p));
+        return heard.Count > 0 && !copies.Any(p => p.Vector.CoversCollected(context.Watermark.Collected));
+    }
+
     private IEnumerable<Peer> Candidates() => peers.All.Where(p => p.IsReachable && HasUsableContents(p));
 
     private bool MayDonate(string member, OtherMember state)
