@@ -245,7 +245,7 @@ step_failover() {
   install_packages python3-celery python3-redis ruby-sidekiq && install_queue_modules \
     && export CLIENT_MODULES="$work/queues" \
     && tests/chaos/failover rounds --seed "$KV_SEED" --rounds 5 --libraries bullmq,celery,sidekiq \
-    && install_packages python3-rq && tests/chaos/failover lost-machine --libraries rq,bullmq
+    && install_packages python3-rq && tests/chaos/failover lost-machine tail --libraries rq,bullmq
 }
 
 step jobs 60m "four job queues at the followers notice none of 20 kills and 20 power cuts; needs network namespaces"

@@ -157,10 +157,11 @@ def killed(cluster: Cluster, host: int) -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def power_cut(cluster: Cluster, host: int) -> Iterator[None]:
+def power_cut(cluster: Cluster, host: int, while_mute: Callable[[], None] = lambda: None) -> Iterator[None]:
     """Kills a node whose last packets are lost, so that its peers get no reset. The caller starts it again."""
     cluster.network.mute(host)
     try:
+        while_mute()
         time.sleep(MUTE_SECONDS)
         cluster.kill(host)
         yield

@@ -32,6 +32,7 @@ from harness.workloads import (
 from .jobs import FAILURES, run_jobs
 from .libraries import PROGRAMS, Library
 from .lost_machine import lose_machines
+from .tail import drop_tail
 
 HOSTS = (1, 2, 3)
 FAULTS = ("kill", "pause", "isolate", "one-way")
@@ -172,14 +173,21 @@ def jobs(arguments, work):
     return run_jobs(arguments, work)
 
 
+@SCENARIOS.add()
+def tail(arguments, work):
+    """A leader with --keys keys loses power amid writes. Its return costs only those writes."""
+    return drop_tail(arguments, work)
+
+
 def add_options(parser):
     add_seed(parser)
     add_list(parser, "--faults", FAULTS, FAULTS)
     add_list(parser, "--failures", FAILURES, ("kill", "power-cut"))
     add_list(parser, "--libraries", PROGRAMS, ())
     parser.add_argument("--rounds", type=int, default=20)
+    parser.add_argument("--keys", type=int, default=1_000_000, help="for tail")
     parser.add_argument("--level", default="linearizable")
-    parser.add_argument("--wait-for-copy", choices=("on", "off"), default="on", help="for lost-machine and jobs")
+    parser.add_argument("--wait-for-copy", choices=("auto", "on", "off"), default="auto", help="unless in rounds")
     parser.add_argument("--keep", metavar="FOLDER", help="leaves the logs there")
 
 
@@ -188,12 +196,10 @@ def run(arguments, report):
         say(f"seed {arguments.seed}, level {arguments.level}, {arguments.rounds} rounds")
         with report.workspace("failover", parent=arguments.keep) as work, Run(arguments, work) as cluster:
             report.each(rounds(cluster, arguments))
-    if "lost-machine" in arguments.scenarios:
-        with report.workspace("lost-machine", parent=arguments.keep) as work:
-            report.each(lost_machine(arguments, work))
-    if "jobs" in arguments.scenarios:
-        with report.workspace("jobs", parent=arguments.keep) as work:
-            report.each(jobs(arguments, work))
+    for name, scenario in {"lost-machine": lost_machine, "jobs": jobs, "tail": tail}.items():
+        if name in arguments.scenarios:
+            with report.workspace(name, parent=arguments.keep) as work:
+                report.each(scenario(arguments, work))
 
 
 SUBJECT = Subject(SCENARIOS, run, add_options)
