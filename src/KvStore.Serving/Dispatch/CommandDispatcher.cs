@@ -137,9 +137,6 @@ public sealed partial class CommandDispatcher
         return status;
     }
 
-    // A batch that runs within a long script writes nothing, and the script's own request is still running.
-    private IReceiptWriter? ReceiptsOf(ClientSession session) => IsInScript ? null : session.Remote?.Receipts;
-
     private static bool MustClose(CommandBatch batch, ClientSession session)
     {
         if (session.Closing)
@@ -270,22 +267,6 @@ public sealed partial class CommandDispatcher
                 return Close(batch);
         }
         return BatchStatus.Done;
-    }
-
-    // A command has its reply, which may be the error that it has thrown.
-    private void EndCommand(CommandBatch batch, ClientSession session)
-    {
-        if (session.Batch.RepeatedWrites?.Remove(batch.Next - 1) == true)
-            PipelineErrors.KeepDoubt(batch);
-        ReceiptsOf(session)?.EndCommand();
-    }
-
-    // Their writes are no part of the request, and may have receipts of their own.
-    private void ServeWaiters(IReceiptWriter? receipts)
-    {
-        receipts?.EndRun();
-        _waiters.Serve();
-        receipts?.BeginRun();
     }
 
     private NodeState ReadState(CommandBatch batch, ClientSession session)

@@ -147,6 +147,8 @@ public sealed class TruncationTests : IDisposable
         Nodes.Run(seconds: 60);
         _stage.Mute(except: holder);
         Nodes.Ask(Leader, "SET a acknowledged").ShouldBe("OK");
+        // No backlog reaches back to that write.
+        Nodes.Ask(Leader, [.. Enumerable.Repeat($"SET filler {new string('x', 60_000)}", 300)]).ShouldBe("OK");
         _stage.Mute();
         Nodes.Send(Leader, "SET a dropped");
         Nodes.Run(seconds: 0.01);

@@ -44,12 +44,14 @@ internal sealed class RepliesWaitForTheLog(RunView view) : Invariant(view)
         {
             if (ValueText.LastNumber(value) is not { } number || !_unanswered.Remove(number, out var runs))
                 continue;
-            var isWriterLost = !View.Cluster.Running.Any(machine => machine.Process!.Disk == runs[0].Log);
-            if (_atPeers.Remove(number, out var copies) && isWriterLost)
+            if (_atPeers.Remove(number, out var copies) && IsReplaced(runs[0].Log))
                 runs.AddRange(copies);
             Checked();
             if (runs.TrueForAll(static run => run.Log.Answerable == run.Synced))
                 Fail($"no sync has completed since this write: {operation}");
         }
     }
+
+    private bool IsReplaced(StoreDisk writer) => !View.Cluster.Running.Any(machine => machine.Process!.Disk == writer)
+        || View.Recovered.Any(other => other.Process!.Disk != writer && other.Process.Replica!.Leadership.IsLeading);
 }

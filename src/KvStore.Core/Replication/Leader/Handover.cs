@@ -89,10 +89,10 @@ internal sealed class Handover(ReplicaContext context, Peers peers, MutationStre
         });
     }
 
-    // The leader itself must be out of reach. One that answers follows the claim, and so hands over all its writes.
+    // A leader that follows the claim hands over all its writes. A late status of a dead one does not show that.
     private bool MayRecord(IncarnationId origin, List<Peer> live)
     {
-        if (origin == context.Identity.Incarnation || live.Exists(peer => peer.Replica == origin))
+        if (origin == context.Identity.Incarnation || live.Exists(peer => peer.Replica == origin && Follows(peer)))
             return false;
         return WitnessesOf(origin).All(witness => live.Exists(peer => peer.Replica == witness));
     }
@@ -102,8 +102,10 @@ internal sealed class Handover(ReplicaContext context, Peers peers, MutationStre
         && WitnessesOf(proposal.Origin).All(witness => HasAnswered(peers.Find(witness)!, proposal));
 
     private bool HasAnswered(Peer witness, Boundary proposal) =>
-        witness.Status!.Leader.Names(context.Identity.Incarnation, context.Leader.Claim)
-        && witness.Status.Boundaries.Any(b => b.Origin == proposal.Origin && b.Round == proposal.Round);
+        Follows(witness)
+        && witness.Status!.Boundaries.Any(b => b.Origin == proposal.Origin && b.Round == proposal.Round);
+
+    private bool Follows(Peer peer) => peer.Status!.Leader.Names(context.Identity.Incarnation, context.Leader.Claim);
 
     // The next process of the lost leader may have registered already.
     private IEnumerable<IncarnationId> WitnessesOf(IncarnationId origin)

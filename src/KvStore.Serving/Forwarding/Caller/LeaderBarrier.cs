@@ -41,6 +41,9 @@ internal sealed class LeaderBarrier(
     // Since when the leader has been awaited without a timely answer; null while it is not awaited.
     private long? _wantedSinceMs;
 
+    // When a wait has last seen an election.
+    private long? _electingMs;
+
     // After a failure, a barrier without readers waits for the next tick or leader.
     private bool _hasFailed;
 
@@ -122,6 +125,8 @@ internal sealed class LeaderBarrier(
             End(wait, isCaughtUp: false);
         }
 
+        if (_wantedSinceMs is not null && IsElecting())
+            _electingMs = NowMs;
         if (IsLeading)
         {
             OnLeaderFound();
@@ -165,9 +170,13 @@ internal sealed class LeaderBarrier(
         if (_replica.Health.SeesOnlyLosses)
             return NowMs - sinceMs < MaxLossyWaitMs;
         // A replica may lack acknowledged writes, which the next leader is about to have.
-        return _replica.CopyWait.HasBoundaries && IsElecting()
+        return _replica.CopyWait.HasBoundaries && (IsElecting() || HasNewLeader())
             && NowMs - sinceMs < _replica.Administration.Settings.ForwardTimeoutMs;
     }
+
+    // It has a leader timeout of its own to answer.
+    private bool HasNewLeader() => NowMs - _electingMs < _replica.Administration.Settings.LeaderTimeoutMs
+        && nodes.LeaderOf(group) is { } leader && _replica.Health.Of(leader).Answers;
 
     private bool IsElecting()
     {

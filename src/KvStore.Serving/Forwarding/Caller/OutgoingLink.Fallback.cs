@@ -20,7 +20,9 @@ internal sealed partial class OutgoingLink
     /// <summary>Gives up the requests that can do without the leader. A write ends once it cannot run.</summary>
     public void GiveUpOptional()
     {
-        foreach (var handle in _handles.Values.Where(static h => h is { Outcome: null, IsOptional: true }).ToList())
+        // A repeat names only the former leader, so no later one could tell that it has run here.
+        var optional = _handles.Values.Where(static h => h is { Outcome: null, IsOptional: true, Repeats: 0 });
+        foreach (var handle in optional.ToList())
         {
             Close(handle);
             handle.Client.OnSessionLost(handle);
