@@ -55,7 +55,7 @@ internal sealed class NodeInstruments : IDisposable
         Gauge("start.time", "When the node started, in Unix time.", static s => s.StartedAtMs / 1000, "s");
         Gauge("loading", "1 while the node is loading its data.", static s => s.IsLoading ? 1 : 0);
         Gauge("replicas.missing", "Peers that min-replicas-to-write lacks.", static s => s.MissingReplicas);
-        Gauge("replying.alone", "1 while wait-for-copy is on, but replies leave without a copy.",
+        Gauge("replying.alone", "1 while replies should wait for a copy, but leave without one.",
             static s => s.IsReplyingAlone ? 1 : 0);
         Gauge("writes.refused", "1 while client writes are refused.", static s => s.WriteRefusal is null ? 0 : 1);
     }

@@ -57,7 +57,7 @@ public sealed record NodeStatus
     /// <summary>True if no other replica of its group could store a copy.</summary>
     public bool IsOnlyReplica { get; init; }
 
-    /// <summary>True if <c>wait-for-copy</c> is on, and the node replies without a copy all the same.</summary>
+    /// <summary>True if the node replies without a copy despite <c>wait-for-copy</c>.</summary>
     public bool IsReplyingAlone => !IsLoading && !IsOnlyReplica && Copies is CopyState.Alone or CopyState.Pending;
 
     /// <summary>The commands.</summary>
