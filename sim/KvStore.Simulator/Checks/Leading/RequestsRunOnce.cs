@@ -46,10 +46,10 @@ internal sealed class RequestsRunOnce(RunView view) : Invariant(view)
             Fail($"{writer} ran twice: {written}");
         if (View.Values.MutationOf(number) is not { } first || first.Version == written.Version)
             return;
-        if (_renewals.Any(renewal => renewal.Arguments[1] == Covering.KeyOf(written.Key)))
-            Omit("writes that a renewal may have repeated");
-        else if (writer.Reply is null && View.Boundaries.IsBeyond(first))
+        if (writer.Reply is null && View.Boundaries.IsBeyond(first))
             View.Values.Replace(number, written);
+        else if (_renewals.Any(renewal => renewal.Arguments[1] == Covering.KeyOf(written.Key)))
+            Omit("writes that a renewal may have repeated");
         else if (MayRunAgain(writer))
             View.Values.AddRepeat(number, written);
         else
