@@ -73,6 +73,9 @@ public sealed partial class Replica
             case GenerationClaim or TermHistory or ForkNotice:
                 _life.CompareHistories(message);
                 break;
+            // A lost leader's changes of indexes count only as far as its mutations do.
+            case IndexUpdate late when _stream.Origins.Boundaries.LimitOf(late.Replica) != long.MaxValue:
+                break;
             case UsersUpdate or IndexUpdate or IndexRequest or IndexAnswer:
                 Definitions.Receive(message);
                 break;

@@ -73,11 +73,6 @@ public static class SavedPlanTests
     {
         [Theory]
         [InlineData("a-majority-commits-in-time-after-a-split-and-a-handover.plan", "a majority serves")]
-        [InlineData("a-resumed-node-of-two-does-not-lead-beside-the-other.plan", "elements are delivered once")]
-        [InlineData("a-successor-of-five-finds-the-receipts-after-a-bounce.plan", "survivors see one Redis")]
-        [InlineData("an-index-of-a-lost-leader-reaches-all-survivors-at-once.plan", "index changes stay")]
-        [InlineData("an-index-of-a-bounced-leader-reaches-all-survivors-at-once.plan", "index changes stay")]
-        [InlineData("a-flush-through-another-group-drops-a-lost-leaders-index.plan", "index changes stay")]
         public void A_plan_still_shows_its_fault(string file, string invariant) =>
             Simulation.Run(PlanFile.Read(Path.Combine(Folder, "Open", file))).Violation.ShouldNotBeNull()
                 .Invariant.ShouldBe(invariant);

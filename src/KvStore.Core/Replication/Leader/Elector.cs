@@ -289,9 +289,9 @@ internal sealed class Elector
     private void CatchUp()
     {
         var waitedMs = RunningMs - _sinceMs;
-        List<Peer> live = [.. _candidates.Reached];
-        var hasBoundaries = _handover.Advance(live);
-        var isDone = _takeover.Advance(live, waitedMs, out var ahead) && hasBoundaries;
+        List<Peer> live = [.. _candidates.Reached.Union(_handover.Resigned)];
+        var hasCaughtUp = _takeover.Advance(live, waitedMs, out var ahead);
+        var isDone = _handover.Advance(live, isWaitOver: hasCaughtUp) && hasCaughtUp;
         // Far behind, it would lose increments by starting and block commands by waiting.
         if (waitedMs >= _context.Times.PatienceMs && ahead.Find(_candidates.MayLead) is { } successor)
             Await(successor.Replica);

@@ -10,6 +10,9 @@ internal sealed class Handover(ReplicaContext context, Peers peers, MutationStre
     private readonly List<Peer> _leaders = [];
     private long _proposedMs;
 
+    /// <summary>The former leaders that have stepped down in order. They are awaited even if they are late.</summary>
+    public IEnumerable<Peer> Resigned => _leaders.Where(leader => peers.IsLive(leader) && !Candidates.Claims(leader));
+
     private Boundaries Boundaries => stream.Origins.Boundaries;
 
     private List<Boundary> Proposals => Boundaries.Proposals;
@@ -29,9 +32,10 @@ internal sealed class Handover(ReplicaContext context, Peers peers, MutationStre
 
     /// <summary>Collects the answers and fetches the writes. True once there is nothing more to wait for.</summary>
     /// <param name="live">The peers that take part in the election.</param>
-    public bool Advance(List<Peer> live)
+    /// <param name="isWaitOver">Whether the claimant has stopped waiting for peers to follow it.</param>
+    public bool Advance(List<Peer> live, bool isWaitOver)
     {
-        foreach (var lost in _leaders.Except(live))
+        foreach (var lost in _leaders.Where(leader => isWaitOver || !live.Contains(leader)))
             Propose(lost, live);
         live.ForEach(Adopt);
         var open = Proposals.Where(proposal => MayRecord(proposal.Origin, live) && !IsComplete(proposal)).ToList();

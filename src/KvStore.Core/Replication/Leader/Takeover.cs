@@ -89,9 +89,9 @@ internal sealed class Takeover(ReplicaContext context, Peers peers, Causality ca
     {
         if (peers.Members.Any(member => MayStillReport(member.Key, member.Value)))
             return true;
-        // A proxy that stops looks like a peer that has ended, so only a majority takes that for death before the
-        // timeout.
-        return peers.All.Count(HasJustEnded) > live.Count;
+        // A proxy that stops looks like a peer that has ended, and so does a downing after which the peer joins again.
+        // So only a majority takes that for death before the timeout.
+        return peers.Health.All.Count(HasJustEnded) > live.Count;
     }
 
     // A member gets the leader timeout for its first status, from when it came up or this node resumed after a pause.
@@ -104,5 +104,6 @@ internal sealed class Takeover(ReplicaContext context, Peers peers, Causality ca
         return context.ElapsedMs - Math.Max(member.SinceMs, context.ResumedMs) < context.Times.TimeoutMs;
     }
 
-    private bool HasJustEnded(Peer peer) => peer.Health.IsSilent && peer.Health.SilentMs < context.Times.TimeoutMs;
+    private bool HasJustEnded(PeerHealth node) =>
+        node is { IsInGroup: true, IsSilent: true } && node.SilentMs < context.Times.TimeoutMs;
 }

@@ -198,6 +198,9 @@ internal sealed class ReplicaLife
         }
         _board.AnswerIfOutdated(status);
         _deposition.Review();
+        // A boundary may have made it another incarnation, which would refuse writes until the next tick.
+        if (_context.Stage.IsServing && !_peers.Registrations.HasRegistered)
+            Registrar.EnsureRegistered();
         // A second status right after the first does not show that any mutation is late.
         if (isNews)
             _stream.NoteMissed(before, status.Applied);

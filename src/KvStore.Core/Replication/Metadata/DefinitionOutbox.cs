@@ -19,31 +19,31 @@ internal sealed class DefinitionOutbox(ReplicaContext context, Peers peers)
 
     public MapUpdate WithMap(DefinitionSet set) => new(Self, context.Map) { Definitions = set.Head };
 
-    /// <summary>Logs the difference between two sets, and sends it if this node has made it.</summary>
-    public void Add(DefinitionSet before, DefinitionSet after, bool isOwn)
+    /// <summary>Logs the difference between two sets, and sends it to the other nodes if asked to.</summary>
+    public void Add(DefinitionSet before, DefinitionSet after, bool isAnnounced)
     {
         if (after.IsSplit && !(before.IsSplit && after.IndexTree.Hash == before.IndexTree.Hash))
         {
             var changes = IndexTree.Of(after.IndexTree.Except(before.IndexTree));
             // A merge cannot express that entries were discarded.
             var isMerge = before.IsSplit && before.Merge(changes).IndexTree.Hash == after.IndexTree.Hash;
-            Log(new IndexesItem(isMerge ? changes : after.IndexTree, IsWhole: !isMerge), isOwn);
-            if (isOwn)
+            Log(new IndexesItem(isMerge ? changes : after.IndexTree, IsWhole: !isMerge), isAnnounced);
+            if (isAnnounced)
                 Send(changes);
         }
         if (after.HasSameHead(before))
             return;
         var item = new UsersItem(after.Bytes);
-        if (!isOwn || !Outbox.TryReplaceLast<UsersItem>(_ => item))
+        if (!isAnnounced || !Outbox.TryReplaceLast<UsersItem>(_ => item))
             Outbox.PersistNow(item);
-        if (isOwn)
+        if (isAnnounced)
             SendHead(after);
     }
 
-    private void Log(IndexesItem item, bool isOwn)
+    private void Log(IndexesItem item, bool isAnnounced)
     {
         context.StoredProtocol.Require(ProtocolVersion.PeerHealth);
-        if (!isOwn || item.IsWhole
+        if (!isAnnounced || item.IsWhole
             || !Outbox.TryReplaceLast<IndexesItem>(last => last with { Indexes = last.Indexes.Merge(item.Indexes) }))
             Outbox.PersistNow(item);
     }

@@ -147,8 +147,8 @@ public sealed class Definitions
         if (message is UsersUpdate head)
             OnUpdate(head);
         else if (message is IndexUpdate update)
-            TryMerge(update);
-        else if (message is IndexAnswer answer && TryMerge(answer.Update))
+            TryMerge(update, isPassedOn: _context.Stage.IsServing);
+        else if (message is IndexAnswer answer && TryMerge(answer.Update, isPassedOn: false))
             _pulls.Continue(answer, Current.IndexTree);
         else if (message is IndexRequest request && Current.IsSplit && (HasMap || _context.Stage.IsComplete))
             _pulls.Answer(request, MayRevokeIndexChanges ? IndexTree.Empty : Current.IndexTree);
@@ -244,7 +244,8 @@ public sealed class Definitions
         PullIndexes(update.Replica, theirs);
     }
 
-    private bool TryMerge(IndexUpdate update)
+    // What is news here is passed on, because its sender may have failed before it reached all nodes.
+    private bool TryMerge(IndexUpdate update, bool isPassedOn)
     {
         var hasMap = update.Lineage != 0;
         if (_context.Stage.IsRecovering
@@ -254,7 +255,7 @@ public sealed class Definitions
         if (!hasMap && _peers.Find(update.Replica)!.Generation != _joined.Generation)
             _joined = default;
         var changes = hasMap || MayDrop(update.Replica) ? update.Changes : update.Changes.WithoutDeletions();
-        Set(Current.Split().Merge(changes));
+        Set(Current.Split().Merge(changes), isAnnounced: isPassedOn);
         return true;
     }
 
@@ -319,16 +320,16 @@ public sealed class Definitions
     private void Publish(DefinitionSet next)
     {
         if (_drafted is null)
-            Set(next, isOwnChange: true);
+            Set(next, isAnnounced: true);
         else if (next.Hash != Current.Hash)
             _drafted = next;
     }
 
-    private void Set(DefinitionSet definitions, bool isOwnChange = false)
+    private void Set(DefinitionSet definitions, bool isAnnounced = false)
     {
         if (definitions.Hash == Current.Hash)
             return;
-        _outbox.Add(Current, definitions, isOwnChange);
+        _outbox.Add(Current, definitions, isAnnounced);
         Restore(definitions);
     }
 }

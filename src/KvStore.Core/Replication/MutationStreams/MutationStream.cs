@@ -76,7 +76,7 @@ internal sealed partial class MutationStream(
 
     public DocumentFetches Documents => field ??= new(context, peers, contents, this);
 
-    public ReceiptFetches Receipts { get; } = new(context);
+    public ReceiptFetches Receipts { get; } = new(context, peers);
 
     public Reruns Reruns => field ??= new(context, contents, Origins.Boundaries);
 

@@ -2,20 +2,23 @@ namespace KvStore.Core.Replication.MutationStreams;
 
 /// <summary>
 /// A sync session closes a gap without filling the backlog, where this replica looks for receipts if it comes to lead.
-/// So it asks the donor for those mutations afterwards.
+/// So it asks for those mutations afterwards: first the donor, and then the other peers, since the donor's backlog may
+/// have the same hole.
 /// </summary>
-internal sealed class ReceiptFetches(ReplicaContext context)
+internal sealed class ReceiptFetches(ReplicaContext context, Peers peers)
 {
     // At most one for each origin.
     private readonly Dictionary<IncarnationId, Fetch> _running = [];
 
     public bool IsFetching(IncarnationId origin) => _running.ContainsKey(origin);
 
+    /// <summary>Fetches a range of mutations, after those that an earlier session has left to fetch.</summary>
     public void Begin(IncarnationId origin, long first, long last, IncarnationId donor)
     {
-        _running[origin] = new(first, last, context.ElapsedMs + context.Settings.RequestTimeoutMs);
-        context.Counters.BackfillsRequested++;
-        context.Outbox.SendAtOnce(donor, new BackfillRequest(context.Identity.Incarnation, origin, first));
+        if (_running.TryGetValue(origin, out var fetch))
+            fetch.Last = last;
+        else
+            Ask(origin, _running[origin] = new() { First = first, Last = last }, donor);
     }
 
     /// <summary>Whether the backlog should keep a message that the keyspace has already.</summary>
@@ -23,22 +26,23 @@ internal sealed class ReceiptFetches(ReplicaContext context)
     {
         if (!_running.TryGetValue(message.Origin, out var fetch))
             return false;
-        if (message.First < fetch.First || message.Last > fetch.Last)
+        if (message.Last < fetch.First || message.First > fetch.Last)
             return false;
-        if (message.First == fetch.First)
-            _running[message.Origin] = fetch with { First = message.Last + 1 };
+        if (message.First <= fetch.First)
+            fetch.First = message.Last + 1;
         return true;
     }
 
-    /// <summary>Asks for the rest, if the donor's answer has brought a part.</summary>
+    /// <summary>Asks for the rest, when an answer has ended.</summary>
     public void OnEnd(BackfillEnd end)
     {
-        if (!_running.TryGetValue(end.Origin, out var fetch) || end.From > fetch.First)
+        if (!_running.TryGetValue(end.Origin, out var fetch) || (end.Replica, end.From) != fetch.Asked)
             return;
-        var hasProgressed = fetch.First > end.From && end.Sent > 0;
-        if (hasProgressed && fetch.First <= fetch.Last)
-            Begin(end.Origin, fetch.First, fetch.Last, end.Replica);
-        else if (hasProgressed || end.From == fetch.First)
+        if (fetch.First == end.From)
+            fetch.Exhausted.Add(end.Replica);
+        if (fetch.First <= fetch.Last && NextDonor(end.Origin, fetch) is { } donor)
+            Ask(end.Origin, fetch, donor);
+        else
             _running.Remove(end.Origin);
     }
 
@@ -54,5 +58,33 @@ internal sealed class ReceiptFetches(ReplicaContext context)
 
     public void Clear() => _running.Clear();
 
-    private readonly record struct Fetch(long First, long Last, long UntilMs);
+    private IncarnationId? NextDonor(IncarnationId origin, Fetch fetch)
+    {
+        if (!fetch.Exhausted.Contains(fetch.Asked.Donor))
+            return fetch.Asked.Donor;
+        var holders = peers.All.Where(peer => peer.IsPresent && peer.Vector[origin].Number >= fetch.First);
+        return holders.FirstOrDefault(peer => !fetch.Exhausted.Contains(peer.Replica))?.Replica;
+    }
+
+    private void Ask(IncarnationId origin, Fetch fetch, IncarnationId donor)
+    {
+        fetch.Asked = (donor, fetch.First);
+        fetch.UntilMs = context.ElapsedMs + context.Settings.RequestTimeoutMs;
+        context.Counters.BackfillsRequested++;
+        context.Outbox.SendAtOnce(donor, new BackfillRequest(context.Identity.Incarnation, origin, fetch.First));
+    }
+
+    private sealed class Fetch
+    {
+        public long First { get; set; }
+
+        public long Last { get; set; }
+
+        public (IncarnationId Donor, long From) Asked { get; set; }
+
+        public long UntilMs { get; set; }
+
+        /// <summary>The peers whose answer has brought nothing.</summary>
+        public List<IncarnationId> Exhausted { get; } = [];
+    }
 }

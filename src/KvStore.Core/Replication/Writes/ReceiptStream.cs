@@ -53,7 +53,9 @@ public sealed class ReceiptStream
     /// <param name="before">The definitions before that change.</param>
     public void AddIndexChanges(DefinitionSet before)
     {
-        if (_context.Leader.IsActive && _stream.CopyWait is { HasBoundaries: true, HasWitnesses: true })
+        // A leader that resumes after a pause is not active, but may have a boundary already.
+        var isClaiming = _context.Leader.IsClaimOf(_context.Identity.Incarnation);
+        if (isClaiming && _stream.CopyWait is { HasBoundaries: true, HasWitnesses: true })
             Add(DefinitionRecord.Encode(_stream.Definitions.Current.ChangesSince(before)));
     }
 

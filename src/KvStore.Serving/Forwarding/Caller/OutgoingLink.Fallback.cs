@@ -38,6 +38,13 @@ internal sealed partial class OutgoingLink
         }
     }
 
+    /// <summary>Keeps the writes with receipts from running a second time, if they end without a reply.</summary>
+    public void ForbidFallback()
+    {
+        foreach (var handle in _handles.Values.Where(static h => h is { Outcome: null, Request: not null }))
+            handle.MayRepeat.Clear();
+    }
+
     /// <summary>Ends the writes that were given up, once the link has passed its barrier.</summary>
     public void EndGivenUp()
     {

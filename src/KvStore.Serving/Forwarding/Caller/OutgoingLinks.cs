@@ -79,12 +79,29 @@ internal sealed class OutgoingLinks(Replica replica, LinkTransport transport, No
             // Whatever it runs from now on is dropped, so its lease need not run out.
             if (replica.Leadership.HasBoundary(link.Node))
                 End(link);
-            // This node has become another incarnation, so no reply would find it.
-            else if (link.Link.Address.From != replica.Incarnation && link.IsIdle)
-                End(link);
-            else if (nodes.LeaderOf(link.Group, Target.Round) is { } leader && leader != link.Node)
-                link.LeaveRounds();
+            else if (link.Link.Address.From != replica.Incarnation)
+                Disown(link);
+            else
+                LeaveRoundsIfDeposed(link);
         }
+    }
+
+    // This node has become another incarnation, so no reply would find it. The callee still runs the requests.
+    private void Disown(OutgoingLink link)
+    {
+        if (link.IsIdle)
+        {
+            End(link);
+            return;
+        }
+        link.ForbidFallback();
+        LeaveRoundsIfDeposed(link);
+    }
+
+    private void LeaveRoundsIfDeposed(OutgoingLink link)
+    {
+        if (nodes.LeaderOf(link.Group, Target.Round) is { } leader && leader != link.Node)
+            link.LeaveRounds();
     }
 
     private void End(OutgoingLink link)
