@@ -31,6 +31,7 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
         "TIMEOUT no other node has confirmed a copy; the last request may or may not have been applied";
 
     private readonly Reminder _flush = new(store, Flush.Instance);
+    private readonly EarlyArrivals _early = new(replica);
     private ITimerScheduler _timers = null!;
     private bool _isFlushQueued;
     private bool _isFlushing;
@@ -82,10 +83,12 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
     public void Receive(PeerMessage message, IActorRef sender)
     {
         Peers.Learn(message, sender);
-        log.Hear(message);
-        // What cannot be logged is dropped. The numbers show the gap, and it is backfilled later.
-        if (log.MayReceive(message))
-            replica.Receive(message);
+        if (message is EarlyMutations early)
+            _early.Add(early.Mutations);
+        else
+            Deliver(message);
+        while (_early.Take() is { } next)
+            Deliver(next);
     }
 
     /// <summary>Asks further peers for the answers that are overdue.</summary>
@@ -246,6 +249,14 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
     }
 
     // One timer serves many rounds, since starting it wakes another thread.
+    private void Deliver(PeerMessage message)
+    {
+        log.Hear(message);
+        // What cannot be logged is dropped. The numbers show the gap, and it is backfilled later.
+        if (log.MayReceive(message))
+            replica.Receive(message);
+    }
+
     private void HedgeWhenDue()
     {
         if (_isHedgeTimed)

@@ -188,9 +188,6 @@ public sealed class StoreActor : UntypedActor, IWithTimers
                 _services.Receive(named, mutations => _shard.Receive(mutations, Sender));
                 _batches.OnReplicaInput();
                 break;
-            case EarlyMutations early:
-                OnPeerMessage(early.Mutations);
-                break;
             case LongScript script:
                 _scripts.Receive(script, Sender);
                 break;

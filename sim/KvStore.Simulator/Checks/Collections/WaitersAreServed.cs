@@ -29,6 +29,9 @@ internal sealed class WaitersAreServed(RunView view) : Invariant(view)
         var keys = ElementCalls.Sources(operation).Keys;
         foreach (var placement in View.Elements.Last.Values.Where(placement => keys.Contains(placement.Key)))
         {
+            // The push was never acknowledged, and has gone with its leader.
+            if (View.Boundaries.IsBeyond(placement.Written))
+                continue;
             var from = placement.At > since ? placement.At : since;
             if ((placement.RemovedAt ?? View.Now) - from > Limit)
                 Fail($"{operation} waited although {placement.Written} was there from {placement.At}");

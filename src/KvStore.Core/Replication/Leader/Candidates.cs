@@ -6,7 +6,8 @@ namespace KvStore.Core.Replication.Leader;
 /// Tells the election which peers take part in it, and which of them should lead. It changes no role; the head of
 /// Elector.cs has the rules.
 /// </summary>
-internal sealed class Candidates(ReplicaContext context, Peers peers, Connectivity links, MedianTime median)
+internal sealed class Candidates(
+    ReplicaContext context, Peers peers, Connectivity links, MedianTime median, Boundaries boundaries)
 {
     private readonly HealthTracker _health = peers.Health;
 
@@ -31,7 +32,9 @@ internal sealed class Candidates(ReplicaContext context, Peers peers, Connectivi
         return peer!.Health.Answers || !_health.MajorityAnswers;
     }
 
-    public bool MayFollow([NotNullWhen(true)] Peer? peer) => IsReached(peer) && !IsIgnored(peer);
+    /// <summary>A peer with a boundary is about to become another incarnation, unless it lifts the boundary.</summary>
+    public bool MayFollow([NotNullWhen(true)] Peer? peer) =>
+        IsReached(peer) && !boundaries.IsRecorded(peer.Replica) && !IsIgnored(peer);
 
     public bool MayLead([NotNullWhen(true)] Peer? peer) => MayFollow(peer) && peer.Leader.IsEligible;
 

@@ -62,7 +62,7 @@ internal sealed class Elector
     {
         (_context, _peers, _scheduler, _links) = (context, peers, scheduler, links);
         _median = new(context, peers);
-        _candidates = new(context, peers, links, _median);
+        _candidates = new(context, peers, links, _median, stream.Origins.Boundaries);
         _takeover = new(context, peers, stream.Causality, scheduler);
         _handover = new(context, peers, stream);
         Demand = new(context, peers);

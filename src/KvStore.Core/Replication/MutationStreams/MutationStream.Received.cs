@@ -5,6 +5,9 @@ namespace KvStore.Core.Replication.MutationStreams;
 /// <content>What comes from other replicas: by its numbers, by a session, or out of the log.</content>
 internal sealed partial class MutationStream
 {
+    /// <summary>A replica that has loaded fetches this many of each origin, for the requests in flight.</summary>
+    private const int MutationsAfterLoad = 64;
+
     // What a loading replica has from its donor so far is as of this clock; anything older that matters comes with a
     // chunk.
     private ulong LoadedClock => context.Stage.Source?.Clock ?? context.Watermark.Clock;
@@ -201,13 +204,16 @@ internal sealed partial class MutationStream
 
     private void RequestReceipts(VersionVector vector, IncarnationId donor)
     {
-        if (!context.Stage.IsServing)
+        if (!context.Stage.IsServing && !CopyWait.HasBoundaries)
             return;
         foreach (var (origin, mark) in vector)
         {
             var hasReceipts = origin == peers.Registrations.CommitOrigin || (CopyWait.HasBoundaries && !mark.IsClosed);
-            if (hasReceipts && mark.Number > Origins.AppliedOf(origin))
-                Receipts.Begin(origin, Origins.AppliedOf(origin) + 1, mark.Number, donor);
+            var first = Origins.AppliedOf(origin) + 1;
+            if (!context.Stage.IsServing)
+                first = Math.Max(first, mark.Number - MutationsAfterLoad + 1);
+            if (hasReceipts && first <= mark.Number)
+                Receipts.Begin(origin, first, mark.Number, donor);
         }
     }
 
