@@ -74,7 +74,7 @@ public sealed partial class Replica
                 _life.CompareHistories(message);
                 break;
             // A lost leader's changes of indexes count only as far as its mutations do.
-            case IndexUpdate late when _stream.Origins.Boundaries.LimitOf(late.Replica) != long.MaxValue:
+            case IndexUpdate late when _stream.Origins.Boundaries.Fences(late.Replica):
                 break;
             case UsersUpdate or IndexUpdate or IndexRequest or IndexAnswer:
                 Definitions.Receive(message);

@@ -6,8 +6,8 @@ namespace KvStore.Simulator.Checks.Leading;
 /// <summary>
 /// While one node at a time fails, the survivors show each search index as a regular register (Lamport, 1986): as its
 /// last change left it, or as one that is in flight. Lists show that, and so do the replies to creates and drops. A
-/// change without a reply takes effect before its node has returned, or never. If that node was the leader, it does so
-/// before the survivors go on, or never.
+/// change without a reply takes effect before its node has returned, or never. If that node led the only group, it
+/// does so before the survivors go on, or never.
 /// </summary>
 internal sealed class IndexChangesStay(RunView view) : Invariant(view)
 {
@@ -95,7 +95,9 @@ internal sealed class IndexChangesStay(RunView view) : Invariant(view)
         // Definitions need no leader, so a node that has resumed takes changes before it has rejoined.
         if (change.Outcome == Outcome.Ok)
             return returned < outage.BackAt || returned > outage.Until ? returned : outage.Until;
-        var decided = change.Call < outage.SucceededAt ? outage.SucceededAt.Value + Spreading : outage.Until;
+        // Other groups know no boundary, and take the change whenever it arrives.
+        var isFenced = View.Plan.Groups == 1 && change.Call < outage.SucceededAt;
+        var decided = isFenced ? outage.SucceededAt!.Value + Spreading : outage.Until;
         return decided > returned ? decided : returned;
     }
 

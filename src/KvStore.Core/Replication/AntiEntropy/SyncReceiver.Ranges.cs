@@ -257,7 +257,7 @@ internal sealed partial class SyncReceiver
     private void MergeFlushVersion(SyncSession session, VersionStamp flushVersion)
     {
         context.Clock.Observe(flushVersion.Clock);
-        truncation.UndoFlush();
+        truncation.OnAnswered(session.Donor);
         if (session.FlushVersion < flushVersion)
             session.FlushVersion = flushVersion;
         if (flushVersion <= contents.Keyspace.FlushVersion)

@@ -15,7 +15,8 @@ namespace KvStore.Core.Replication.AntiEntropy;
 // repeat until one removes nothing. Each step is logged, and a restart goes on from there.
 
 /// <summary>Drops the writes of <see cref="ReplicaStage.Truncation"/>, and takes their keys from a peer.</summary>
-internal sealed class Truncation(ReplicaContext context, Peers peers, Contents contents, Origins origins)
+internal sealed class Truncation(
+    ReplicaContext context, Peers peers, Contents contents, Origins origins, Definitions definitions)
 {
     /// <summary>Keeps a log item small, however many entries a partition loses.</summary>
     private const int MaxNamesPerItem = 1024;
@@ -23,6 +24,9 @@ internal sealed class Truncation(ReplicaContext context, Peers peers, Contents c
     private const int EntriesPerStep = 1024;
 
     private bool _hasRemoved;
+
+    // The last origin whose changes of indexes were revoked.
+    private IncarnationId _revokedOf;
 
     // What this replica had when it met its first donor. Later mutations apply over the dropped ones.
     private VersionVector? _held;
@@ -54,10 +58,15 @@ internal sealed class Truncation(ReplicaContext context, Peers peers, Contents c
         return false;
     }
 
-    /// <summary>A donor has answered, and can replace what a dropped flush has removed.</summary>
-    public void UndoFlush()
+    /// <summary>A donor has answered, and can replace what a dropped flush or change of indexes has removed.</summary>
+    public void OnAnswered(IncarnationId donor)
     {
-        if (Dropped is { } dropped && DropsFlush(dropped))
+        if (Dropped is not { } dropped)
+            return;
+        if (_revokedOf != dropped.Origin)
+            definitions.RevokeIndexChanges(dropped.End.Clock, donor);
+        _revokedOf = dropped.Origin;
+        if (DropsFlush(dropped))
             Log(dropped);
     }
 

@@ -310,6 +310,7 @@ internal sealed class Elector
     private void Claim()
     {
         _takeover.Begin();
+        _handover.Begin();
         _sinceMs = _claimedAtMs = RunningMs;
         Report(View with { Leader = Self, Claim = ++_claims, IsActive = false });
     }

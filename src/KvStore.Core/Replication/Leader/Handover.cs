@@ -8,7 +8,7 @@ internal sealed class Handover(ReplicaContext context, Peers peers, MutationStre
 {
     // The last active leader, and the claimants that this replica has followed since.
     private readonly List<Peer> _leaders = [];
-    private long _proposedMs;
+    private long _waitsSinceMs;
 
     /// <summary>The former leaders that have stepped down in order. They are awaited even if they are late.</summary>
     public IEnumerable<Peer> Resigned => _leaders.Where(leader => peers.IsLive(leader) && !Candidates.Claims(leader));
@@ -30,6 +30,9 @@ internal sealed class Handover(ReplicaContext context, Peers peers, MutationStre
             Proposals.ForEach(Boundaries.Lift);
     }
 
+    /// <summary>This replica claims the role.</summary>
+    public void Begin() => _waitsSinceMs = context.RunningMs;
+
     /// <summary>Collects the answers and fetches the writes. True once there is nothing more to wait for.</summary>
     /// <param name="live">The peers that take part in the election.</param>
     /// <param name="isWaitOver">Whether the claimant has stopped waiting for peers to follow it.</param>
@@ -41,9 +44,9 @@ internal sealed class Handover(ReplicaContext context, Peers peers, MutationStre
         var open = Proposals.Where(proposal => MayRecord(proposal.Origin, live) && !IsComplete(proposal)).ToList();
         foreach (var proposal in open)
             stream.Causality.Fetch(new VersionVector([new(proposal.Origin, proposal.End)]));
-        var isReady = open.Count == 0 && !Proposals.Exists(proposal => stream.Receipts.IsFetching(proposal.Origin));
+        var isReady = open.Count == 0 && !(stream.CopyWait.HasBoundaries && stream.Receipts.AwaitsAnswer);
         // A gap that no replica can fill must not hold commands up.
-        return isReady || context.RunningMs - _proposedMs >= context.Times.TimeoutMs;
+        return isReady || context.RunningMs - _waitsSinceMs >= context.Times.TimeoutMs;
     }
 
     /// <summary>Records the proposals that are complete, and lifts the others. The first command may follow.</summary>
@@ -66,7 +69,7 @@ internal sealed class Handover(ReplicaContext context, Peers peers, MutationStre
             return;
         if (!MayRecord(lost.Replica, live))
             return;
-        _proposedMs = context.RunningMs;
+        _waitsSinceMs = context.RunningMs;
         Take(new(lost.Replica, (last?.Round ?? 0) + 1, BoundaryPhase.Proposed, default, context.NowMs));
     }
 

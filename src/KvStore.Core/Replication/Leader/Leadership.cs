@@ -33,7 +33,7 @@ public sealed class Leadership
     public bool IsClaiming => _election.IsClaiming;
 
     /// <summary>The peer that this replica follows; null if it has the role itself, or during an election.</summary>
-    public IncarnationId? Followed => _election.Followed?.Replica;
+    public IncarnationId? Followed => IsBeingDeposed ? null : _election.Followed?.Replica;
 
     /// <summary>Grows whenever this replica's view of the leadership changes.</summary>
     public long Changes => _election.View.Sequence;
@@ -118,6 +118,9 @@ public sealed class Leadership
 
     private IncarnationId Self => _context.Identity.Incarnation;
 
+    // A boundary makes this replica another incarnation, which would not get the replies to its requests.
+    private bool IsBeingDeposed => _origins.Boundaries.Fences(Self);
+
     /// <summary>Counts a batch of one of this node's clients that has needed the leader.</summary>
     public void CountClientBatch() => _election.Demand.Batches++;
 
@@ -133,7 +136,7 @@ public sealed class Leadership
         get
         {
             var hasLeader = _election.Followed is { Leader.IsActive: true, Health.Answers: true };
-            if (hasLeader || _election.OutOfReach is not null)
+            if ((hasLeader && !IsBeingDeposed) || _election.OutOfReach is not null)
                 return false;
             return _peers.Replicas.MeetsEveryMajority(1 + _peers.All.Count(_peers.IsLive));
         }

@@ -92,8 +92,6 @@ internal sealed class Deposition(
         context.Counters.Lost += tail;
         receiver.Abandon();
         context.Stage.BeginTruncation(new(boundary.Origin, boundary.End, IsLast: false, Names: []));
-        foreach (var message in stream.Backlog.From(boundary.Origin, boundary.End.Number + 1))
-            stream.Definitions.RevokeIndexChanges(message);
         context.NeedsTick = true;
     }
 }

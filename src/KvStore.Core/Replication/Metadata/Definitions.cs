@@ -1,4 +1,5 @@
 using System.Text;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Metadata;
 
@@ -113,7 +114,9 @@ public sealed class Definitions
             return error is null ? null
                 : $"{error}; for more, upgrade all nodes to protocol {ProtocolVersion.PeerHealth}";
         }
-        var next = Current.Split().With(DefinitionKind.Index, _context.NowMs, changes);
+        // No earlier than the last mutation, so that a boundary also orders the changes of indexes.
+        var nowMs = Math.Max(_context.NowMs, (long)(_context.Clock.Last >> HybridClock.CounterBits));
+        var next = Current.Split().With(DefinitionKind.Index, nowMs, changes);
         if (changes.Any(static change => change.Text.Length > 0) && next.IndexTree
                 is { LiveCount: > DefinitionSet.MaxIndexes } or { LiveBytes: > DefinitionSet.MaxTotalIndexBytes })
             return TooMany("indexes", DefinitionSet.MaxIndexes, DefinitionSet.MaxTotalIndexBytes);
@@ -190,14 +193,17 @@ public sealed class Definitions
         Set(Current.WithoutIndexDrops());
     }
 
-    /// <summary>Forgets the changes of indexes in dropped mutations, so that the peers' entries return.</summary>
-    internal void RevokeIndexChanges(Mutations dropped)
+    /// <summary>Replaces the changes of indexes that may be later than a clock with a donor's entries.</summary>
+    internal void RevokeIndexChanges(ulong afterClock, IncarnationId donor)
     {
-        var changes = DefinitionRecord.IndexesIn(dropped);
-        if (changes.Count == 0)
+        var sinceMs = afterClock >> HybridClock.CounterBits;
+        var entries = Current.IndexTree.Entries;
+        var revoked = entries.RemoveAll(entry => entry.Definition.Clock >> HybridClock.CounterBits >= sinceMs);
+        if (revoked == 0)
             return;
+        Set(Current.WithIndexes(IndexTree.Of(entries)));
         _pulls.Reset();
-        Set(Current.WithIndexes(IndexTree.Of(Current.IndexTree.Except(changes))));
+        _pulls.Start(donor, Current.IndexTree);
     }
 
     /// <summary>Discards this node's definitions for those of the cluster that it joins.</summary>

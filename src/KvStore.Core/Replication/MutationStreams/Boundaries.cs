@@ -45,6 +45,9 @@ internal sealed class Boundaries(ReplicaContext context, Dictionary<IncarnationI
 
     public bool IsRecorded(IncarnationId origin) => Of(origin) is { Phase: BoundaryPhase.Recorded };
 
+    /// <summary>Whether a boundary of an origin is proposed or recorded.</summary>
+    public bool Fences(IncarnationId origin) => LimitOf(origin) != long.MaxValue;
+
     /// <summary>The last mutation of an origin that this replica may take.</summary>
     public long LimitOf(IncarnationId origin) =>
         Of(origin) is { Phase: not BoundaryPhase.Lifted } boundary ? boundary.End.Number : long.MaxValue;

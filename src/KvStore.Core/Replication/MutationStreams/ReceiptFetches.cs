@@ -10,6 +10,9 @@ internal sealed class ReceiptFetches(ReplicaContext context, Peers peers)
     // At most one for each origin.
     private readonly Dictionary<IncarnationId, Fetch> _running = [];
 
+    /// <summary>True while a peer that is present has been asked.</summary>
+    public bool AwaitsAnswer => _running.Values.Any(fetch => peers.Health.IsPresent(fetch.Asked.Donor));
+
     public bool IsFetching(IncarnationId origin) => _running.ContainsKey(origin);
 
     /// <summary>Fetches a range of mutations, after those that an earlier session has left to fetch.</summary>

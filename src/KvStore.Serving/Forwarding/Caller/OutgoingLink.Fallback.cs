@@ -38,11 +38,21 @@ internal sealed partial class OutgoingLink
         }
     }
 
-    /// <summary>Keeps the writes with receipts from running a second time, if they end without a reply.</summary>
-    public void ForbidFallback()
+    /// <summary>Takes no further requests. A write with a receipt will not fall back, since it may have run.</summary>
+    public void Disown()
     {
-        foreach (var handle in _handles.Values.Where(static h => h is { Outcome: null, Request: not null }))
-            handle.MayRepeat.Clear();
+        foreach (var handle in _handles.Values.ToList())
+        {
+            if (!handle.IsInFlight)
+            {
+                Close(handle);
+                handle.Client.OnSessionLost(handle);
+            }
+            else if (handle.Request is not null)
+            {
+                handle.MayRepeat.Clear();
+            }
+        }
     }
 
     /// <summary>Ends the writes that were given up, once the link has passed its barrier.</summary>

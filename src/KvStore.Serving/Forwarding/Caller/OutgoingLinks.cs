@@ -13,6 +13,9 @@ internal sealed class OutgoingLinks(Replica replica, LinkTransport transport, No
 
     private readonly Dictionary<IncarnationId, OutgoingLink> _links = [];
     private readonly List<OutgoingLink> _waiting = [];
+
+    // Those of an earlier incarnation, until their leases have run out.
+    private readonly List<OutgoingLink> _disowned = [];
     private long _lastLink;
     private (long Leader, long Boundaries) _changes;
 
@@ -69,6 +72,7 @@ internal sealed class OutgoingLinks(Replica replica, LinkTransport transport, No
         }
 
         FollowLeaders();
+        EndDisowned(passedMs);
     }
 
     private void FollowLeaders()
@@ -81,27 +85,30 @@ internal sealed class OutgoingLinks(Replica replica, LinkTransport transport, No
                 End(link);
             else if (link.Link.Address.From != replica.Incarnation)
                 Disown(link);
-            else
-                LeaveRoundsIfDeposed(link);
+            else if (nodes.LeaderOf(link.Group, Target.Round) is { } leader && leader != link.Node)
+                link.LeaveRounds();
         }
     }
 
-    // This node has become another incarnation, so no reply would find it. The callee still runs the requests.
+    // This node has become another incarnation, so no reply would find it. The callee may still run the requests.
     private void Disown(OutgoingLink link)
     {
-        if (link.IsIdle)
-        {
-            End(link);
-            return;
-        }
-        link.ForbidFallback();
-        LeaveRoundsIfDeposed(link);
+        _links.Remove(link.Node);
+        _disowned.Add(link);
+        link.Disown();
     }
 
-    private void LeaveRoundsIfDeposed(OutgoingLink link)
+    private void EndDisowned(long passedMs)
     {
-        if (nodes.LeaderOf(link.Group, Target.Round) is { } leader && leader != link.Node)
-            link.LeaveRounds();
+        foreach (var link in _disowned.ToList())
+        {
+            link.Tick(passedMs);
+            if (!link.IsIdle && !transport.IsLost(link.Link))
+                continue;
+            _disowned.Remove(link);
+            _waiting.Remove(link);
+            link.End();
+        }
     }
 
     private void End(OutgoingLink link)

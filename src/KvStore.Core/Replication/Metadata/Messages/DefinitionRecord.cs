@@ -26,19 +26,6 @@ public static class DefinitionRecord
     public static bool Begins(ReadOnlySpan<byte> value) =>
         BinaryPrimitives.TryReadUInt64LittleEndian(value, out var caller) && caller == NoCaller;
 
-    /// <summary>The last change of each index in a message.</summary>
-    internal static IndexTree IndexesIn(Mutations message)
-    {
-        var changes = IndexTree.Empty;
-        for (var rest = message.Records.Span; !rest.IsEmpty;)
-        {
-            var record = EntryRecord.Read(ref rest, message.Origin);
-            if (record.Kind == RecordKind.Receipt && Begins(record.Value))
-                changes = changes.Merge(Read(record.Value).IndexTree);
-        }
-        return changes;
-    }
-
     /// <summary>Ignores a malformed record, because a committed entry must be applied in any case.</summary>
     internal static DefinitionSet Read(ReadOnlySpan<byte> value)
     {
