@@ -56,8 +56,8 @@ public sealed class KvNodeOptions
     public KvConsistency? Consistency { get; set; }
 
     /// <summary>
-    /// True makes each reply wait until a second node has logged what it shows, and false, the default, makes none
-    /// wait.
+    /// True makes each reply wait until a second node has logged what it shows, and false makes none wait. By default,
+    /// all do but those at level one.
     /// </summary>
     public bool? WaitForCopy { get; set; }
 

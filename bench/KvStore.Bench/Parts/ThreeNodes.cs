@@ -99,14 +99,12 @@ internal static class ThreeNodes
     {
         const string afterReply = "Redis and 2 replicas, WAIT 1 after the reply";
         const string pipelined = "Redis and 2 replicas, WAIT 1 in the same packet";
-        var copying = Contender.KvStore("KvStore × 3, one copy", 3, "kv.consistency.wait-for-copy=on") with
-        {
-            OnBuild = null,
-        };
+        var copying = Contender.KvStore("KvStore × 3, one copy", 3) with { OnBuild = null };
+        var notWaiting = Contender.KvStore("KvStore × 3, wait-for-copy off", 3, "kv.consistency.wait-for-copy=off");
         var figures = await CompareAsync(
             bench,
             Copies,
-            [Contender.KvStore(Workload.ThreeLogs, 3), copying, Committing[^1]],
+            [notWaiting, copying, Committing[^1]],
             [AtLeader(Set), AtLeader(Set16), AtLeader(OneClient), AtFollower(Set), AtFollower(OneClient)]);
 
         (string Row, Func<string, ILoad> LoadOf) At(int clients, int pipeline)

@@ -14,8 +14,8 @@ nodes: 3
 groups: 1
 # The consistency level: default, leader, quorum, all or linearizable. one means default, also to older images.
 level: one
-# Whether a reply waits until a second node has logged it, so that the loss of one node loses no acknowledged write.
-waitForCopy: false
+# Whether a reply waits until a second node has logged it, so that a failover loses nothing: auto, true or false.
+waitForCopy: auto
 # The limit for each node's data, in m or g. To change it later, run CONFIG SET maxmemory first.
 memory: 1g
 # The part of `memory` for values of 1 KiB or more, in m or g. The others are read from the volume, which then needs

@@ -55,7 +55,8 @@ public sealed record NodeSettings
     public ImportSettings Import { get; init; } = new();
 
     /// <summary>The replica's bounds; <c>kv.node.name</c> and <c>kv.replication</c>.</summary>
-    public ReplicaSettings Replica { get; init; } = new() { ForgetAfterMs = ReplicaSettings.WhenNeeded };
+    public ReplicaSettings Replica { get; init; } =
+        new() { ForgetAfterMs = ReplicaSettings.WhenNeeded, CopyMode = CopyMode.Auto };
 
     /// <summary>True if <c>kv.group</c> or a role names the group. Otherwise the data folder may.</summary>
     public bool NamesGroup { get; init; }

@@ -4,7 +4,9 @@ namespace KvStore.Node.Tests.Store;
 
 public sealed class SlowedClientTests : NodeSpec
 {
-    private const string Named = "akka.cluster.failure-detector.acceptable-heartbeat-pause = 60s, kv.node.name = ";
+    // The only peer stands still, so no reply could get its copy.
+    private const string Named = "akka.cluster.failure-detector.acceptable-heartbeat-pause = 60s, "
+        + "kv.consistency.wait-for-copy = off, kv.node.name = ";
 
     [Theory]
     [InlineData("PUBLISH", "messages", "message window", ":0\r\n")]

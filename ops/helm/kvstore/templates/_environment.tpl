@@ -31,9 +31,9 @@
   value: "{{ ternary 20000 0 .Values.sentinel }}"
 - name: KV__CONSISTENCY__LEVEL
   value: {{ .Values.level }}
-{{- if .Values.waitForCopy }}
+{{- if kindIs "bool" .Values.waitForCopy }}
 - name: KV__CONSISTENCY__WAIT_FOR_COPY
-  value: "on"
+  value: {{ ternary "on" "off" .Values.waitForCopy | quote }}
 {{- end }}
 - name: KV__REBALANCE__AUTO
   value: "on"
