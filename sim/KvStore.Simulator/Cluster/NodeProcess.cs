@@ -39,6 +39,7 @@ internal sealed class NodeProcess
     private IActorRef? _lateEvents;
     private long _rebuilds;
     private TruncationItem? _truncation;
+    private long _truncated;
     private long _orphanedWaiters;
     private bool _isRecovered;
     private bool _isComplete;
@@ -252,9 +253,15 @@ internal sealed class NodeProcess
     /// <summary>The truncation that it has begun since the last call; null for none.</summary>
     public TruncationItem? TakeNewTruncation()
     {
-        var before = _truncation;
-        _truncation = Replica is { } replica ? NodeInspection.StageOf(replica).Truncation : null;
-        return _truncation?.Origin == before?.Origin ? null : _truncation;
+        if (Replica is not { } replica)
+            return null;
+        var (before, hasDroppedMore) = (_truncation, replica.Status.Counters.Truncated > _truncated);
+        (_truncation, _truncated) = (NodeInspection.StageOf(replica).Truncation, replica.Status.Counters.Truncated);
+        if (_truncation is not null || !hasDroppedMore)
+            return _truncation?.Origin == before?.Origin ? null : _truncation;
+        // A rebuild has ended it in the same turn.
+        var boundary = replica.Status.Boundaries.First(static b => b.Phase == BoundaryPhase.Recorded);
+        return new(boundary.Origin, boundary.End, IsLast: false, Names: []);
     }
 
     /// <summary>True once for each database that it founds. A generation is named after its founder.</summary>

@@ -47,6 +47,8 @@ internal sealed class FaultyDiskStage : IDisposable
 
     public SimulatedCluster Cluster { get; }
 
+    public TimeSpan Now => _queue.Now;
+
     /// <summary>The levels of its connections. Unless they are set, every command stays on its node.</summary>
     public ConsistencyLevels Levels { get; init; }
 

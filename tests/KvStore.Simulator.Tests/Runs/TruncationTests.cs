@@ -124,6 +124,44 @@ public sealed class TruncationTests : IDisposable
     }
 
     [Fact]
+    public void A_change_of_indexes_is_undone_although_a_snapshot_has_it()
+    {
+        Nodes.Ask(Leader, "FT.CREATE old PREFIX 1 doc: SCHEMA f TAG").ShouldBe("OK");
+        _stage.Mute();
+        Nodes.Send(Leader, "FT.DROPINDEX old");
+        Nodes.Run(seconds: 0.01);
+        _stage.DieWithTail("SAVE");
+
+        _stage.Return();
+
+        _stage.AllShouldAnswer("FT._LIST", "[old]");
+    }
+
+    [Fact]
+    public void A_change_of_indexes_that_arrives_after_the_boundary_is_ignored()
+    {
+        foreach (var follower in _stage.Followers)
+            _stage.Cluster.Network.Clog(Leader.Name, follower.Name, Nodes.Now + TimeSpan.FromSeconds(2.5));
+        Nodes.Send(Leader, "FT.CREATE late PREFIX 1 doc: SCHEMA f TAG");
+        Nodes.Run(seconds: 0.01);
+
+        _stage.KillLeader();
+
+        _stage.AllShouldAnswer("FT._LIST", "[]");
+    }
+
+    [Fact]
+    public void A_change_of_indexes_that_reaches_one_survivor_reaches_the_other_at_once()
+    {
+        _stage.Mute(except: _stage.Followers[0]);
+
+        Nodes.Send(Leader, "FT.CREATE new PREFIX 1 doc: SCHEMA f TAG");
+        Nodes.Run(seconds: 0.01);
+
+        ReplicaOf(_stage.Followers[1]).Definitions.Current.HasIndexes.ShouldBeTrue();
+    }
+
+    [Fact]
     public void A_write_that_an_unheard_follower_has_confirmed_is_kept()
     {
         var holder = _stage.Followers[0];
@@ -146,16 +184,19 @@ public sealed class TruncationTests : IDisposable
         _stage.Cluster.Start(lagging);
         Nodes.Run(seconds: 60);
         _stage.Mute(except: holder);
+        // Over its thin link, that follower needs many seconds to reach the last write.
+        var bandwidths = _stage.Cluster.Network.BytesPerSecondAt;
+        bandwidths[lagging.Name] = bandwidths[holder.Name] = 200_000;
+        var filler = new string('x', 10_000);
+        Nodes.Ask(Leader, [.. Enumerable.Range(0, 300).Select(i => $"SET f{i} {filler}")]).ShouldBe("OK");
         Nodes.Ask(Leader, "SET a acknowledged").ShouldBe("OK");
-        // No backlog reaches back to that write.
-        Nodes.Ask(Leader, [.. Enumerable.Repeat($"SET filler {new string('x', 60_000)}", 300)]).ShouldBe("OK");
         _stage.Mute();
         Nodes.Send(Leader, "SET a dropped");
         Nodes.Run(seconds: 0.01);
         _stage.Cluster.Kill(Leader);
         RunUntil(() => ReplicaOf(lagging).Status.Boundaries.Any(static b => b.Witnesses.Count > 0));
         _stage.Cluster.Network.MendAll();
-        _stage.Cluster.Network.Cut(holder.Name, lagging.Name);
+        bandwidths[Leader.Name] = 200_000;
 
         _stage.Cluster.Start(Leader);
         RunUntil(() => Leader.Process is { Replica.Ready: true });

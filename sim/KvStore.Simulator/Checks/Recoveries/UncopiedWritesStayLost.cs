@@ -34,6 +34,18 @@ internal sealed class UncopiedWritesStayLost(RunView view) : Invariant(view)
             NoteTail(machine, leader);
     }
 
+    public override void OnRecovered(Machine machine)
+    {
+        if (!machine.Process!.Replica!.Persistence.Salvage.IsRunning)
+            return;
+        foreach (var (origin, kept) in _kept)
+        {
+            // What is unreadable may have said that they were acknowledged.
+            if (kept.Machine == machine && _kept.Remove(origin))
+                Omit("writes of a node whose log is damaged");
+        }
+    }
+
     public override void OnReturned(ClientOperation operation)
     {
         var machine = View.Cluster.Machines[operation.Machine];

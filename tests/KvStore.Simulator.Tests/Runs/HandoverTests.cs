@@ -1,0 +1,44 @@
+using KvStore.Simulator.Cluster;
+using static KvStore.Simulator.Tests.Runs.FaultyDiskStage;
+
+namespace KvStore.Simulator.Tests.Runs;
+
+/// <summary>Takeovers from a leader that is still running, on whole nodes in virtual time.</summary>
+public sealed class HandoverTests
+{
+    private static readonly TimeSpan Gap = TimeSpan.FromMilliseconds(400);
+
+    [Fact]
+    public void A_leader_of_two_that_is_downed_and_joins_again_keeps_its_role()
+    {
+        using var stage = new FailoverStage(nodes: 2);
+        var incarnation = ReplicaOf(stage.Leader).Incarnation;
+        var membership = stage.Leader.Process!.Membership;
+
+        membership.Down(membership.SelfAddress);
+        stage.Nodes.Run(seconds: 10);
+
+        ReplicaOf(stage.Nodes.Leader).Incarnation.ShouldBe(incarnation);
+    }
+
+    [Fact]
+    public void A_leader_that_resumes_holds_its_clients_until_it_knows_its_boundary()
+    {
+        using var stage = new FailoverStage();
+        var (nodes, leader) = (stage.Nodes, stage.Leader);
+        stage.Cluster.Network.DelayAt[stage.Followers[0].Name] = TimeSpan.FromMilliseconds(10);
+        leader.Process!.Lifetime.PausedUntil = nodes.Now + TimeSpan.FromSeconds(2);
+        for (var step = 0; step < 2_000 && !stage.Followers.All(HasBoundary); step++)
+            nodes.Run(seconds: 0.001);
+        // The leader gets the proposal when it resumes, and the boundary only later.
+        foreach (var follower in stage.Followers)
+            stage.Cluster.Network.Clog(follower.Name, leader.Name, leader.Process.Lifetime.PausedUntil + Gap);
+        nodes.Run((leader.Process.Lifetime.PausedUntil + (Gap / 2) - nodes.Now).TotalSeconds);
+
+        nodes.Ask(leader, "INCR n").ShouldBe("1");
+        // A request of its old incarnation would have had to outwait its link's lease.
+        nodes.LongestWait.ShouldBeLessThan(1);
+    }
+
+    private static bool HasBoundary(Machine machine) => ReplicaOf(machine).Status.Boundaries.Count > 0;
+}
