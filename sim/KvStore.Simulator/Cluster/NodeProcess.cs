@@ -259,9 +259,9 @@ internal sealed class NodeProcess
         (_truncation, _truncated) = (NodeInspection.StageOf(replica).Truncation, replica.Status.Counters.Truncated);
         if (_truncation is not null || !hasDroppedMore)
             return _truncation?.Origin == before?.Origin ? null : _truncation;
-        // A rebuild has ended it in the same turn.
-        var boundary = replica.Status.Boundaries.First(static b => b.Phase == BoundaryPhase.Recorded);
-        return new(boundary.Origin, boundary.End, IsLast: false, Names: []);
+        // A rebuild may have ended it in the same turn.
+        var boundary = replica.Status.Boundaries.FirstOrDefault(static b => b.Phase == BoundaryPhase.Recorded);
+        return boundary is null ? null : new(boundary.Origin, boundary.End, IsLast: false, Names: []);
     }
 
     /// <summary>True once for each database that it founds. A generation is named after its founder.</summary>

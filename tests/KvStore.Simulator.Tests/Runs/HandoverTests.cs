@@ -3,7 +3,7 @@ using static KvStore.Simulator.Tests.Runs.FaultyDiskStage;
 
 namespace KvStore.Simulator.Tests.Runs;
 
-/// <summary>Takeovers from a leader that is still running, on whole nodes in virtual time.</summary>
+/// <summary>Takeovers from a leader that resumes or returns, on whole nodes in virtual time.</summary>
 public sealed class HandoverTests
 {
     private static readonly TimeSpan Gap = TimeSpan.FromMilliseconds(400);
@@ -38,6 +38,25 @@ public sealed class HandoverTests
         nodes.Ask(leader, "INCR n").ShouldBe("1");
         // A request of its old incarnation would have had to outwait its link's lease.
         nodes.LongestWait.ShouldBeLessThan(1);
+    }
+
+    [Fact]
+    public void A_commit_that_only_the_old_leader_knows_outlasts_a_dropped_deletion()
+    {
+        using var stage = new FailoverStage(nodes: 2);
+        var (nodes, leader) = (stage.Nodes, stage.Leader);
+        nodes.Ask(leader, "HSET h old 1");
+        stage.Cluster.Network.DelayAt[leader.Name] = TimeSpan.FromMilliseconds(50);
+        nodes.Ask(leader, "CONSISTENCY linearizable", "SET term 1", "HSET h other 1");
+        nodes.Ask(leader, "CONSISTENCY linearizable", "HSET h committed 1").ShouldBe("1");
+        // The news of the commit is still on its way.
+        stage.DieWithTail("DEL h");
+
+        stage.Cluster.Start(leader);
+        for (var step = 0; step < 20_000 && leader.Process is not { Replica.Ready: true }; step++)
+            nodes.Run(seconds: 0.001);
+
+        nodes.Ask(leader, "CONSISTENCY READ one", "HMGET h old committed").ShouldBe("[1, 1]");
     }
 
     private static bool HasBoundary(Machine machine) => ReplicaOf(machine).Status.Boundaries.Count > 0;

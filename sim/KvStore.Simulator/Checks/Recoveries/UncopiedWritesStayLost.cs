@@ -81,6 +81,11 @@ internal sealed class UncopiedWritesStayLost(RunView view) : Invariant(view)
                 Omit("writes of a node whose peers have lost their data");
                 continue;
             }
+            if (HasOtherLastCopies(kept.Machine, origin) && _kept.Remove(origin))
+            {
+                Omit("writes that may have replaced the only copy of others");
+                continue;
+            }
             Checked();
             if (machine != kept.Machine && NumberAt(replica, origin) is var number && number > kept.Last)
                 Fail($"{machine} has the writes of {kept.Machine} up to {number}, but had gone on after {kept.Last}");
@@ -95,6 +100,15 @@ internal sealed class UncopiedWritesStayLost(RunView view) : Invariant(view)
         serving == deposed && NumberAt(deposed.Process!.Replica!, origin) > _kept[origin].Last
         && !View.Recovered.Any(other => other != deposed && _holders.Contains(other.Process!.Replica!.Status.ReplicaId))
         && View.Recovered.Any(other => other != deposed);
+
+    private bool HasOtherLastCopies(Machine deposed, IncarnationId origin)
+    {
+        var others = View.Recovered.Where(other => other != deposed).Select(static m => m.Process!.Replica!).ToList();
+        if (others.Count == 0 || deposed.Process?.LastReplica is not { } replica)
+            return false;
+        return replica.Status.Vector().Where(mark => mark.Key != origin && mark.Key != replica.Incarnation)
+            .Any(mark => others.TrueForAll(other => NumberAt(other, mark.Key) < mark.Value.Number));
+    }
 
     private bool IsReplaced(Machine machine) =>
         View.Recovered.Any(other => other != machine && other.Process!.Replica!.Leadership.IsLeading);

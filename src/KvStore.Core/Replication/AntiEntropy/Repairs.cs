@@ -14,7 +14,7 @@ internal sealed class Repairs
     public Repairs(ReplicaContext context, Peers peers, Contents contents, MutationStream stream)
     {
         _donor = new(context, peers.Registrations, peers, contents, stream.Origins, stream);
-        Truncation = new(context, peers, contents, stream.Origins, stream.Definitions);
+        Truncation = new(context, peers, contents, stream);
         Receiver = new(context, peers, contents, stream, new(context, contents, stream), Truncation);
         Scheduler = new(context, peers.Registrations, peers, contents, stream.Origins, Receiver);
     }

@@ -15,8 +15,7 @@ namespace KvStore.Core.Replication.AntiEntropy;
 // repeat until one removes nothing. Each step is logged, and a restart goes on from there.
 
 /// <summary>Drops the writes of <see cref="ReplicaStage.Truncation"/>, and takes their keys from a peer.</summary>
-internal sealed class Truncation(
-    ReplicaContext context, Peers peers, Contents contents, Origins origins, Definitions definitions)
+internal sealed class Truncation(ReplicaContext context, Peers peers, Contents contents, MutationStream stream)
 {
     /// <summary>Keeps a log item small, however many entries a partition loses.</summary>
     private const int MaxNamesPerItem = 1024;
@@ -35,9 +34,11 @@ internal sealed class Truncation(
 
     private Keyspace Keyspace => contents.Keyspace;
 
+    private Origins Origins => stream.Origins;
+
     // Once the boundary is lifted, a donor may have those writes too. What was removed must still come back.
     private TruncationItem? Dropped =>
-        context.Stage.Truncation is { } running && origins.Boundaries.IsRecorded(running.Origin) ? running : null;
+        context.Stage.Truncation is { } running && Origins.Boundaries.IsRecorded(running.Origin) ? running : null;
 
     public bool Drops(in EntryView entry) => Dropped?.Drops(entry.Version.Incarnation, entry.WrittenClock) == true;
 
@@ -48,10 +49,10 @@ internal sealed class Truncation(
     {
         if (!IsRunning)
             return false;
-        foreach (var (origin, held) in _held ??= origins.Vector())
+        foreach (var (origin, held) in _held ??= Origins.Vector())
         {
             var available = peers.All.Where(peers.IsLive).Select(peer => peer.Vector[origin].Number).DefaultIfEmpty();
-            var needed = Math.Min(Math.Min(held.Number, origins.Boundaries.LimitOf(origin)), available.Max());
+            var needed = Math.Min(Math.Min(held.Number, Origins.Boundaries.LimitOf(origin)), available.Max());
             if (donor[origin].Number < needed && collected[origin].Number < needed)
                 return true;
         }
@@ -64,7 +65,7 @@ internal sealed class Truncation(
         if (Dropped is not { } dropped)
             return;
         if (_revokedOf != dropped.Origin)
-            definitions.RevokeIndexChanges(dropped.End.Clock, donor);
+            stream.Definitions.RevokeIndexChanges(dropped.End.Clock, donor);
         _revokedOf = dropped.Origin;
         if (DropsFlush(dropped))
             Log(dropped);
@@ -103,8 +104,11 @@ internal sealed class Truncation(
     {
         var isLast = !_hasRemoved && !session.IsPartial;
         _hasRemoved = false;
-        if (isLast && context.Stage.Truncation is { } running)
-            Log(running with { IsLast = true });
+        if (!isLast || context.Stage.Truncation is not { } running)
+            return;
+        foreach (var (origin, _) in Origins.Vector().Where(mark => mark.Key != running.Origin))
+            Reapply(origin, after: session.Vector![origin].Number);
+        Log(running with { IsLast = true });
     }
 
     /// <summary>Carries out a step, now or from the log.</summary>
@@ -132,11 +136,27 @@ internal sealed class Truncation(
 
     private void End(TruncationItem step)
     {
-        origins.Of(step.Origin).Truncate(step.End);
+        Origins.Of(step.Origin).Truncate(step.End);
         _held = null;
         context.Durability.Forget();
         context.Stage.EndTruncation();
         Keyspace.Changes.Report(ChangeKind.Damaged);
+    }
+
+    // The donor cannot bring back what it lacks, although a dropped write may have replaced that here.
+    private void Reapply(IncarnationId origin, long after)
+    {
+        foreach (var message in stream.Backlog.From(origin, after + 1))
+        {
+            var restored = new RecordBuffer();
+            foreach (var record in new SingleRecords(message.Records.Span, origin))
+            {
+                if (record.Kind is RecordKind.Value or RecordKind.Deleted && stream.Merge(record))
+                    restored.Add(record, IncarnationId.None);
+            }
+            if (restored.Count > 0)
+                context.Outbox.Persist(new EntriesItem(restored.Count, restored.Take()));
+        }
     }
 
     private bool DropsFlush(TruncationItem step) =>

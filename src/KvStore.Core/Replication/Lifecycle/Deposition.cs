@@ -37,6 +37,8 @@ internal sealed class Deposition(
         // It has left the election, and a proposal would keep it from loading.
         if (!context.Stage.IsServing)
             Boundaries.Proposals.ForEach(Boundaries.Lift);
+        if (context.Stage is { Truncation: { } running, IsPartlyTruncated: false } && MayCoverLastCopy(running.Origin))
+            KeepWrites();
         if (context.Stage is not { IsComplete: true, Truncation: null })
             return;
         foreach (var boundary in Boundaries.All)
@@ -46,7 +48,7 @@ internal sealed class Deposition(
         }
     }
 
-    /// <summary>Keeps the writes that it was to drop, because no peer is left to repair their keys from.</summary>
+    /// <summary>Keeps the writes that it was to drop, because no peer can repair their keys.</summary>
     public void KeepWrites()
     {
         if (context.Stage.Truncation is not { } truncation)
@@ -81,6 +83,23 @@ internal sealed class Deposition(
             rebuild.BeginIncarnation();
         if (tail > 0)
             BeginTruncation(boundary, tail);
+    }
+
+    // A write of another origin that a dropped one has replaced must come back from a peer, or from the backlog.
+    private bool MayCoverLastCopy(IncarnationId dropped)
+    {
+        var live = peers.All.Where(peers.IsLive).ToList();
+        // Until the next leader is heard, an unheard peer may have everything.
+        if (!live.Exists(Candidates.Claims))
+            return false;
+        foreach (var (origin, held) in stream.Origins.Vector().Where(mark => mark.Key != dropped))
+        {
+            var available = Math.Max(
+                live.Max(peer => peer.Vector[origin].Number), context.Watermark.Collected[origin].Number);
+            if (available < held.Number && !stream.Backlog.From(origin, available + 1).Any())
+                return true;
+        }
+        return false;
     }
 
     private void Lift(Boundary boundary) =>

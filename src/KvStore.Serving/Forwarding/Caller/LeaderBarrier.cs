@@ -174,8 +174,8 @@ internal sealed class LeaderBarrier(
             && NowMs - sinceMs < _replica.Administration.Settings.ForwardTimeoutMs;
     }
 
-    // It has a leader timeout of its own to answer.
-    private bool HasNewLeader() => NowMs - _electingMs < _replica.Administration.Settings.LeaderTimeoutMs
+    // It has a leader timeout to answer. If it fails instead, that takes another one to show.
+    private bool HasNewLeader() => NowMs - _electingMs < 2 * _replica.Administration.Settings.LeaderTimeoutMs
         && nodes.LeaderOf(group) is { } leader && _replica.Health.Of(leader).Answers;
 
     private bool IsElecting()
