@@ -40,7 +40,7 @@ internal static class ThreeNodes
         new(Commits, "Three nodes at level linearizable beside one Redis that syncs each write", CompareCommitsAsync),
         new(Delay, "Three nodes with a round trip of about 1 ms between them", CompareDelayedAsync),
         new(Hop, "Plain reads and writes through the leader, as by default, and on their own node", CompareHopAsync),
-        new(Copies, "Replies that wait for a copy, beside the default, linearizable and WAIT 1", CompareCopiesAsync),
+        new(Copies, "Replies that wait for a copy, beside none, linearizable and WAIT 1", CompareCopiesAsync),
     ];
 
     private static Contender[] Committing =>
