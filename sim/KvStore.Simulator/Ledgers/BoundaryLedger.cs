@@ -1,6 +1,7 @@
 using KvStore.Core;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.MutationStreams;
 using KvStore.Simulator.Cluster;
 
 namespace KvStore.Simulator.Ledgers;
@@ -23,12 +24,19 @@ internal sealed class BoundaryLedger(SimulatedCluster cluster)
         return written.Number > _recorded.GetValueOrDefault(written.Origin, long.MaxValue);
     }
 
-    /// <summary>Whether such a write has merged after all, because its leader could not drop it.</summary>
-    public bool HasMerged(Written written) => IsBeyond(written) && Known.Any(
-        boundary => boundary.Origin == written.Origin && boundary.Phase == BoundaryPhase.Lifted);
+    /// <summary>Whether such a write stays after all, because its leader cannot drop it.</summary>
+    public bool IsKept(Written written) =>
+        IsBeyond(written) && (IsLifted(written.Origin) || RepliesAlone(written.Origin));
 
     public bool IsDropped(Written written) =>
         written.Number > _dropped.GetValueOrDefault(written.Origin, long.MaxValue);
 
     public void OnTruncating(TruncationItem truncation) => _dropped[truncation.Origin] = truncation.End.Number;
+
+    private bool IsLifted(IncarnationId origin) =>
+        Known.Any(boundary => boundary.Origin == origin && boundary.Phase == BoundaryPhase.Lifted);
+
+    // It is on the other side of a partition, and will lift the boundary when it hears of it.
+    private bool RepliesAlone(IncarnationId origin) => cluster.Machines.Any(machine =>
+        machine.Process?.LastReplica is { CopyWait.State: CopyState.Alone } replica && replica.Incarnation == origin);
 }

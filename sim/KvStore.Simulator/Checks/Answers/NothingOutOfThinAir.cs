@@ -83,7 +83,7 @@ internal sealed class NothingOutOfThinAir(RunView view) : Invariant(view)
 
     // "Uncopied writes stay lost" checks that a boundary is lifted only with a reason.
     private bool HasMergedAfterRerun(long number) =>
-        View.Values.MutationOf(number) is { } written && View.Boundaries.HasMerged(written);
+        View.Values.MutationOf(number) is { } written && View.Boundaries.IsKept(written);
 
     private static bool Wrote(ClientOperation writer, string key, ReadOnlySpan<char> piece)
     {
