@@ -146,12 +146,16 @@ internal sealed class Truncation(ReplicaContext context, Peers peers, Contents c
     // The donor cannot bring back what it lacks, although a dropped write may have replaced that here.
     private void Reapply(IncarnationId origin, long after)
     {
-        foreach (var message in stream.Backlog.From(origin, after + 1))
+        // The backlog may still have what an earlier truncation has dropped.
+        var applied = Origins.AppliedOf(origin);
+        foreach (var message in stream.Backlog.From(origin, after + 1).TakeWhile(m => m.Last <= applied))
         {
             var restored = new RecordBuffer();
             foreach (var record in new SingleRecords(message.Records.Span, origin))
             {
-                if (record.Kind is RecordKind.Value or RecordKind.Deleted && stream.Merge(record))
+                // The donor's vector leaves out the origins that are collected, whose values may be deleted.
+                var isLive = record.Kind is RecordKind.Value or RecordKind.Deleted && !contents.IsCollected(record);
+                if (isLive && stream.Merge(record))
                     restored.Add(record, IncarnationId.None);
             }
             if (restored.Count > 0)

@@ -94,13 +94,14 @@ internal sealed class Deposition(
             return false;
         foreach (var (origin, held) in stream.Origins.Vector().Where(mark => mark.Key != dropped))
         {
-            var available = Math.Max(
-                live.Max(peer => peer.Vector[origin].Number), context.Watermark.Collected[origin].Number);
+            var available = live.Max(peer => Math.Max(peer.Vector[origin].Number, CollectedAt(peer, origin)));
             if (available < held.Number && !stream.Backlog.From(origin, available + 1).Any())
                 return true;
         }
         return false;
     }
+
+    private static long CollectedAt(Peer peer, IncarnationId origin) => peer.Status!.Collected[origin].Number;
 
     private void Lift(Boundary boundary) =>
         Boundaries.Lift(boundary with { End = new(stream.Origins.HighestOf(boundary.Origin), Clock: 0) });
