@@ -41,7 +41,9 @@ internal sealed class Handover(ReplicaContext context, Peers peers, MutationStre
         foreach (var lost in _leaders.Where(leader => isWaitOver || !live.Contains(leader)))
             Propose(lost, live);
         live.ForEach(Adopt);
-        var open = Proposals.Where(proposal => MayRecord(proposal.Origin, live) && !IsComplete(proposal)).ToList();
+        // A replica that has just loaded is a witness a moment before it takes part.
+        List<Peer> present = [.. live.Union(peers.All.Where(static peer => peer.IsPresent))];
+        var open = Proposals.Where(proposal => MayRecord(proposal.Origin, present) && !IsComplete(proposal)).ToList();
         foreach (var proposal in open)
             stream.Causality.Fetch(new VersionVector([new(proposal.Origin, proposal.End)]));
         var isReady = open.Count == 0 && !(stream.CopyWait.HasBoundaries && stream.Receipts.AwaitsAnswer);

@@ -193,8 +193,10 @@ public sealed class Definitions
         Set(Current.WithoutIndexDrops());
     }
 
-    /// <summary>Replaces the changes of indexes that may be later than a clock with a donor's entries.</summary>
-    internal void RevokeIndexChanges(ulong afterClock, IncarnationId donor)
+    /// <summary>Forgets the changes of indexes that may be later than a clock. The peers' entries return.</summary>
+    /// <param name="afterClock">The clock of a boundary.</param>
+    /// <param name="donor">The peer to ask for them at once; null to wait for the next statuses.</param>
+    internal void RevokeIndexChanges(ulong afterClock, IncarnationId? donor)
     {
         var sinceMs = afterClock >> HybridClock.CounterBits;
         var entries = Current.IndexTree.Entries;
@@ -203,7 +205,8 @@ public sealed class Definitions
             return;
         Set(Current.WithIndexes(IndexTree.Of(entries)));
         _pulls.Reset();
-        _pulls.Start(donor, Current.IndexTree);
+        if (donor is { } peer)
+            _pulls.Start(peer, Current.IndexTree);
     }
 
     /// <summary>Discards this node's definitions for those of the cluster that it joins.</summary>

@@ -57,6 +57,8 @@ internal sealed class Rebuild(
         var replicated = peers.All.Select(static p => p.Progress.Acknowledged).DefaultIfEmpty().Max();
         context.Counters.Lost += Math.Max(0, stream.Origins.Pending.Last - replicated);
         IsOnPeers = isRestOnPeers;
+        if (context.Stage.Truncation is { } unfinished)
+            stream.Definitions.RevokeIndexChanges(unfinished.End.Clock, donor: null);
         context.Stage.Rebuild();
         if (setsAside)
             context.Stage.BeginSetAside();
