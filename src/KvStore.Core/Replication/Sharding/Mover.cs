@@ -14,8 +14,8 @@ namespace KvStore.Core.Replication.Sharding;
 //
 // 1. Copying. The donor serves. The sender sends every key, and then each name that has changed since (KeyEncoder,
 //    Convergence). After a barrier, the importer writes them as its own mutations, with a clock above the sender's.
-// 2. Fenced. The donor holds commands on the ranges. After a barrier, the sender sends the last changes. The receiver
-//    reports when all of its replicas have them on disk.
+// 2. Fenced. The donor holds commands on the ranges. After a barrier, and once a peer has its own writes, the sender
+//    sends the last changes. The receiver reports when all of its replicas have them on disk.
 // 3. Committed. The receiver serves, and every node raises its clock to the map's. After a barrier, the donor deletes
 //    the keys with ordinary tombstones.
 //

@@ -27,6 +27,7 @@ internal sealed class SlotSender : MoveTask
     private MarkerWait _marker;
     private bool _isLastSent;
     private bool _isTurnOfSmall;
+    private long? _lastBeforeFence;
 
     public SlotSender(SlotMove move, MoveParts parts)
         : base(move, parts.Store.Map.Pins)
@@ -169,10 +170,20 @@ internal sealed class SlotSender : MoveTask
             FinishIfFenced();
     }
 
+    // A boundary could otherwise drop a write that has moved, and its request would run again in the other group.
+    private bool AreOwnWritesCopied()
+    {
+        var copies = _parts.Stream.CopyWait;
+        _lastBeforeFence ??= copies is { HasBoundaries: true, MustWait: true } ? copies.Request() : 0;
+        return copies.Released >= _lastBeforeFence;
+    }
+
     private void FinishIfFenced()
     {
         var map = _parts.Store.Map;
         if (map.Move?.Phase != MovePhase.Fenced || !_parts.Barrier.HasPassed(map.Epoch))
+            return;
+        if (!AreOwnWritesCopied())
             return;
         if (!_reader.HasWork(isThrottled: false))
             _reader.QueueDeadlines();
