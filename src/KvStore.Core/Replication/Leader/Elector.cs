@@ -160,6 +160,9 @@ internal sealed class Elector
         Update();
     }
 
+    /// <inheritdoc cref="Takeover.LastOf"/>
+    public long? LastHandedOverBy(IncarnationId peer) => _takeover.LastOf(peer);
+
     /// <summary>An operator has chosen a successor. The leader hands over if that is live and eligible.</summary>
     public void HandOver(IncarnationId successor)
     {

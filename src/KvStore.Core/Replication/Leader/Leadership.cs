@@ -155,9 +155,11 @@ public sealed class Leadership
             return true;
         if (HasBoundary(leader))
             return AppliedOf(leader) >= _origins.Boundaries.LimitOf(leader);
+        // It may have handed over just before it failed.
+        if (_peers.Find(leader) is not { Status: { } status })
+            return AppliedOf(leader) >= _election.LastHandedOverBy(leader);
         // One that follows this claim has stopped leading.
-        return _peers.Find(leader) is { Status: { } status } && status.Leader.Names(Self, _election.View.Claim)
-            && AppliedOf(leader) >= status.Applied[leader].Number;
+        return status.Leader.Names(Self, _election.View.Claim) && AppliedOf(leader) >= status.Applied[leader].Number;
     }
 
     /// <summary>

@@ -26,6 +26,9 @@ internal sealed class Takeover(ReplicaContext context, Peers peers, Causality ca
 
     public void OnFollowed(ReplicaStatus status) => _targets.TryAdd(status.Replica, status.Applied);
 
+    /// <summary>A peer's own last mutation when it first followed the claim; null if it has not followed.</summary>
+    public long? LastOf(IncarnationId peer) => _targets.GetValueOrDefault(peer)?[peer].Number;
+
     /// <summary>Fetches the missing writes, and returns true once commands may run.</summary>
     /// <param name="live">The peers that take part in the election.</param>
     /// <param name="waitedMs">The time since the claim.</param>
