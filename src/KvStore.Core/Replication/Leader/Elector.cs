@@ -137,6 +137,9 @@ internal sealed class Elector
         _links.Tick();
         _candidates.IgnoreDispensable(IsEligible);
         Demand.Tick();
+        // A peer that has handed over to this replica may lead the others again.
+        if (Role == Role.Leading && _peers.Health.Own == HealthState.Absent)
+            _takeover.Forget();
         if (!IsEligible)
             _succession.IsChosen = false;
         // Only another leader clears the verdict, or each failed handover would cost the grace time again.
@@ -312,7 +315,7 @@ internal sealed class Elector
 
     private void Claim()
     {
-        _takeover.Begin();
+        _takeover.Forget();
         _handover.Begin();
         _sinceMs = _claimedAtMs = RunningMs;
         Report(View with { Leader = Self, Claim = ++_claims, IsActive = false });

@@ -156,7 +156,7 @@ public sealed class Leadership
         if (HasBoundary(leader))
             return AppliedOf(leader) >= _origins.Boundaries.LimitOf(leader);
         // It may have handed over just before it failed.
-        if (_peers.Find(leader) is not { Status: { } status })
+        if (_peers.Find(leader) is not { IsHeard: true, Status: { } status })
             return AppliedOf(leader) >= _election.LastHandedOverBy(leader);
         // One that follows this claim has stopped leading.
         return status.Leader.Names(Self, _election.View.Claim) && AppliedOf(leader) >= status.Applied[leader].Number;

@@ -22,7 +22,8 @@ internal sealed class Takeover(ReplicaContext context, Peers peers, Causality ca
     // What each peer had applied when it first followed the claim.
     private readonly Dictionary<IncarnationId, VersionVector> _targets = [];
 
-    public void Begin() => _targets.Clear();
+    /// <summary>Forgets who has followed.</summary>
+    public void Forget() => _targets.Clear();
 
     public void OnFollowed(ReplicaStatus status) => _targets.TryAdd(status.Replica, status.Applied);
 
