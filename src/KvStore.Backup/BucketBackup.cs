@@ -11,18 +11,15 @@ internal static class BucketBackup
     public static async Task WriteAsync(string url, BackupRun run, CancellationToken cancellation)
     {
         using var store = OpenParent(url, out var key);
-        await ThrowIfExistsAsync();
+        if (await FindAsync(store, key, cancellation) is not null)
+            throw Exists();
         await run.ReadAsync(Path.GetTempPath());
         await using var file = CreateTemporary();
         await BackupFile.WriteCheckedAsync(file, run.WriteAsync, cancellation);
-        await ThrowIfExistsAsync();
-        await store.PutAsync(key, file, cancellation);
+        if (!await store.TryCreateAsync(key, file, cancellation))
+            throw Exists();
 
-        async Task ThrowIfExistsAsync()
-        {
-            if (await FindAsync(store, key, cancellation) is not null)
-                throw new BackupException($"{url} already exists: choose another prefix, or remove it");
-        }
+        BackupException Exists() => new($"{url} already exists: choose another prefix, or remove it");
     }
 
     public static async Task<BackupReader> OpenAsync(string url, Action<string> report, CancellationToken cancellation)

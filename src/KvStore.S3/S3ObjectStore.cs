@@ -13,8 +13,8 @@ namespace KvStore.S3;
 /// <param name="connect">Creates the SDK's client.</param>
 /// <param name="time">The clock of the timeouts.</param>
 [SuppressMessage("Security", "CA5351", Justification = "A bucket with Object Lock requires Content-MD5.")]
-internal sealed class S3ObjectStore(string bucket, string root, Func<AmazonS3Client> connect, TimeProvider time)
-    : IObjectStore
+internal sealed partial class S3ObjectStore(
+    string bucket, string root, Func<AmazonS3Client> connect, TimeProvider time) : IObjectStore
 {
     /// <summary>Larger objects are uploaded in parts, one at a time. S3 needs at least 5 MiB.</summary>
     private const int PartBytes = 8 << 20;
@@ -36,6 +36,9 @@ internal sealed class S3ObjectStore(string bucket, string root, Func<AmazonS3Cli
     {
     }
 
+    /// <summary>Sends the request that makes an upload visible, with this header unless it is null.</summary>
+    private delegate Task Commit(string? ifNoneMatch);
+
     public string Location => $"s3://{bucket}/{root}";
 
     private AmazonS3Client Client => _client.Value;
@@ -55,26 +58,15 @@ internal sealed class S3ObjectStore(string bucket, string root, Func<AmazonS3Cli
         return found;
     }
 
-    public async Task PutAsync(string key, Stream content, CancellationToken cancellation)
+    public Task PutAsync(string key, Stream content, CancellationToken cancellation)
     {
-        content.Position = 0;
-        if (content.Length > PartBytes)
+        return UploadAsync(key, content, sha256: null, ReplaceAsync, cancellation);
+
+        static async Task<bool> ReplaceAsync(Commit commit)
         {
-            await PutInPartsAsync(key, content, cancellation);
-            return;
+            await commit(ifNoneMatch: null);
+            return true;
         }
-        var digest = await MD5.HashDataAsync(content, cancellation);
-        content.Position = 0;
-        var request = new PutObjectRequest
-        {
-            BucketName = bucket,
-            Key = root + key,
-            InputStream = content,
-            MD5Digest = Convert.ToBase64String(digest),
-            AutoCloseStream = false,
-            UseChunkEncoding = false,
-        };
-        await SendAsync("write", key, stop => Client.PutObjectAsync(request, stop), cancellation);
     }
 
     public Task ReadAsync(string key, long offset, Memory<byte> buffer, CancellationToken cancellation)
@@ -99,14 +91,44 @@ internal sealed class S3ObjectStore(string bucket, string root, Func<AmazonS3Cli
             Client.Dispose();
     }
 
-    private async Task PutInPartsAsync(string key, Stream content, CancellationToken cancellation)
+    // "finish" commits the upload, or decides not to. It returns whether the object is stored.
+    private async Task<bool> UploadAsync(
+        string key, Stream content, string? sha256, Func<Commit, Task<bool>> finish, CancellationToken cancellation)
     {
+        content.Position = 0;
+        if (content.Length > PartBytes)
+            return await UploadInPartsAsync(key, content, sha256, finish, cancellation);
+        var digest = await MD5.HashDataAsync(content, cancellation);
+        return await finish(ifNoneMatch =>
+        {
+            content.Position = 0;
+            var request = new PutObjectRequest
+            {
+                BucketName = bucket,
+                Key = root + key,
+                InputStream = content,
+                MD5Digest = Convert.ToBase64String(digest),
+                AutoCloseStream = false,
+                UseChunkEncoding = false,
+                IfNoneMatch = ifNoneMatch,
+            };
+            Mark(request.Metadata, sha256);
+            return SendAsync("write", key, stop => Client.PutObjectAsync(request, stop), cancellation);
+        });
+    }
+
+    private async Task<bool> UploadInPartsAsync(
+        string key, Stream content, string? sha256, Func<Commit, Task<bool>> finish, CancellationToken cancellation)
+    {
+        var begin = new InitiateMultipartUploadRequest { BucketName = bucket, Key = root + key };
+        Mark(begin.Metadata, sha256);
         var begun = await SendAsync(
-            "write", key, stop => Client.InitiateMultipartUploadAsync(bucket, root + key, stop), cancellation);
+            "write", key, stop => Client.InitiateMultipartUploadAsync(begin, stop), cancellation);
         var upload = new CompleteMultipartUploadRequest
         {
             BucketName = bucket, Key = root + key, UploadId = begun.UploadId, PartETags = [],
         };
+        var isStored = false;
         try
         {
             var buffer = new byte[Math.Max(PartBytes, (content.Length / MaxParts) + 1)];
@@ -127,19 +149,27 @@ internal sealed class S3ObjectStore(string bucket, string root, Func<AmazonS3Cli
                 var sent = await SendAsync("write", key, stop => Client.UploadPartAsync(part, stop), cancellation);
                 upload.PartETags.Add(new(number, sent.ETag));
             }
-            await SendAsync(
+            isStored = await finish(CompleteAsync);
+            return isStored;
+        }
+        finally
+        {
+            // The parts are invisible, but are billed until the upload is aborted.
+            if (!isStored)
+                await AbortAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        Task CompleteAsync(string? ifNoneMatch)
+        {
+            upload.IfNoneMatch = ifNoneMatch;
+            return SendAsync(
                 "write", key, stop => Client.CompleteMultipartUploadAsync(upload, stop), CompletionTimeout,
                 cancellation);
         }
-        catch
-        {
-            // The parts are invisible, but are billed until the upload is aborted.
-            Task abort = SendAsync(
-                "abort", key, stop => Client.AbortMultipartUploadAsync(bucket, upload.Key, upload.UploadId, stop),
-                CancellationToken.None);
-            await abort.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            throw;
-        }
+
+        Task AbortAsync() => SendAsync(
+            "abort", key, stop => Client.AbortMultipartUploadAsync(bucket, upload.Key, upload.UploadId, stop),
+            CancellationToken.None);
     }
 
     private Task<T> SendAsync<T>(

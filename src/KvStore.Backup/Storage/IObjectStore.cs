@@ -15,6 +15,18 @@ public interface IObjectStore : IDisposable
     /// <summary>Stores a seekable stream from its beginning. The object appears complete or not at all.</summary>
     Task PutAsync(string key, Stream content, CancellationToken cancellation);
 
+    /// <summary>
+    /// Like <see cref="PutAsync"/>, but returns false if the key has another object. This default looks first, so it
+    /// misses an object that appears meanwhile.
+    /// </summary>
+    async Task<bool> TryCreateAsync(string key, Stream content, CancellationToken cancellation)
+    {
+        if ((await ListAsync(key, cancellation)).Any(found => found.Key == key))
+            return false;
+        await PutAsync(key, content, cancellation);
+        return true;
+    }
+
     /// <summary>Fills the buffer, which must not be empty.</summary>
     /// <exception cref="FileNotFoundException">The object does not exist.</exception>
     Task ReadAsync(string key, long offset, Memory<byte> buffer, CancellationToken cancellation);

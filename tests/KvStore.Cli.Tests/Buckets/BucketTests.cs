@@ -61,7 +61,7 @@ public sealed class BucketTests
         chosen.URL.TrimEnd('/').ShouldBe(url);
     }
 
-    private static AmazonS3Client Connect(string url, string? pathStyle = null)
+    internal static AmazonS3Client Connect(string url, string? pathStyle = null)
     {
         var config = new AmazonS3Config { ServiceURL = url };
         AwsClients.Configure(config, name => name switch

@@ -44,6 +44,9 @@ class Relay(http.server.BaseHTTPRequestHandler):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         bucket.requests.append(self.path)
         bucket.answers.wait()
+        is_commit = "If-None-Match" in self.headers
+        if is_commit and bucket.has_rival:
+            bucket.send("PUT", self.path.partition("?")[0], b"rival")
         if b"Action=AssumeRoleWithWebIdentity" in body[:100]:
             status, headers, body = 200, {}, ROLE.encode()
         elif bucket.refuses is not None and bucket.refuses in self.path:
@@ -53,6 +56,9 @@ class Relay(http.server.BaseHTTPRequestHandler):
             if self.headers["X-Amz-Security-Token"] == TOKEN:
                 del self.headers["X-Amz-Security-Token"], self.headers["Authorization"]
             status, headers, body = bucket.send(self.command, self.path, body, dict(self.headers))
+        if is_commit and bucket.loses_answer:
+            bucket.loses_answer, self.close_connection = False, True
+            return
         self.send_response_only(status)
         headers.pop("Transfer-Encoding", None)
         for name, value in {**headers, "Content-Length": len(body)}.items():
@@ -71,6 +77,8 @@ class Bucket(http.server.ThreadingHTTPServer):
         isolate(port, work)
         self.requests, self.refuses, self.answers = [], None, threading.Event()
         self.answers.set()
+        # What happens to the request that makes a backup visible.
+        self.loses_answer = self.has_rival = False
         config = os.path.join(work, "s3.json")
         user = {"name": "kv", "actions": ["Admin"], "credentials": [{"accessKey": KEY, "secretKey": SECRET}]}
         with open(config, "w", encoding="utf-8") as file:

@@ -74,6 +74,24 @@ def backups(bucket, nodes, _):
 
 
 @SCENARIOS.add()
+def commits(bucket, nodes, _):
+    """The answer to a backup's last request is lost, or another writer comes just before that request."""
+    node = nodes[0]
+    for parts, values in ((1, {}), (3, LARGE)):
+        node.ask("FLUSHALL", *(["SET", key, value] for key, value in values.items()))
+        bucket.loses_answer = True
+        kv(node, "backup", f"s3://bucket/lost-{parts}")
+        output(KV, "backup", "--check", f"s3://bucket/lost-{parts}")
+        yield not bucket.loses_answer, f"a backup survives a lost answer (parts: {parts})"
+        bucket.has_rival = True
+        error = kv(node, "backup", f"s3://bucket/taken-{parts}", fails=True)
+        bucket.has_rival = False
+        (key,) = bucket.keys(f"prefix=taken-{parts}")
+        is_kept = bucket.send("GET", f"/bucket/{key}")[2] == b"rival"
+        yield "already exists" in error and is_kept and not bucket.keys("uploads"), "it does not replace another"
+
+
+@SCENARIOS.add()
 def archive(bucket, nodes, new):
     """The bucket hangs and refuses, the uploader dies, and then all folders are lost."""
     wait_until("the archive", lambda: bucket.keys("prefix=archive/"))
