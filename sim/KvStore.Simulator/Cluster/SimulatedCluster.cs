@@ -67,6 +67,9 @@ internal sealed class SimulatedCluster
     /// <summary>Called when a replica has begun to drop its writes beyond a boundary.</summary>
     public Action<Machine, TruncationItem> Truncating { get; set; } = static (_, _) => { };
 
+    /// <summary>Gets each replica's boundaries after every event, since one may soon be lifted.</summary>
+    public Action<IReadOnlyList<Boundary>> BoundariesSeen { get; set; } = static _ => { };
+
     /// <summary>Called when a replica has founded a database on what it had.</summary>
     public Action<Machine> Founded { get; set; } = static _ => { };
 
@@ -215,6 +218,8 @@ internal sealed class SimulatedCluster
             // A replica that neither serves nor receives entries expires nothing.
             if (machine.Process.Replica is { } replica && (replica.Ready || replica.Status.IsTransferring))
                 machine.Clock.Follow(replica.Status.TimeOriginMs);
+            if (machine.Process.Replica is { Status.Boundaries: [_, ..] boundaries })
+                BoundariesSeen(boundaries);
             while (machine.Process.HasAccepted(out var incarnation))
                 Accepted(machine, incarnation);
             if (machine.Process.HasOrphanedWaiters())

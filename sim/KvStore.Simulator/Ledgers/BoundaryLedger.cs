@@ -16,17 +16,26 @@ internal sealed class BoundaryLedger(SimulatedCluster cluster)
     private IEnumerable<Boundary> Known =>
         cluster.Machines.SelectMany(static machine => machine.Process?.LastReplica?.Status.Boundaries ?? []);
 
+    public void Note(IReadOnlyList<Boundary> boundaries)
+    {
+        for (var i = 0; i < boundaries.Count; i++)
+        {
+            if (boundaries[i] is { Phase: BoundaryPhase.Recorded } recorded)
+                _recorded.TryAdd(recorded.Origin, recorded.End.Number);
+        }
+    }
+
     /// <summary>Whether a successor has gone on without a write, and so may have run its request again.</summary>
     public bool IsBeyond(Written written)
     {
-        foreach (var boundary in Known.Where(static boundary => boundary.Phase == BoundaryPhase.Recorded))
-            _recorded.TryAdd(boundary.Origin, boundary.End.Number);
+        // The successor may still be in the turn that recorded it.
+        Note([.. Known]);
         return written.Number > _recorded.GetValueOrDefault(written.Origin, long.MaxValue);
     }
 
     /// <summary>Whether such a write stays after all, because its leader cannot drop it.</summary>
     public bool IsKept(Written written) =>
-        IsBeyond(written) && (IsLifted(written.Origin) || RepliesAlone(written.Origin));
+        IsBeyond(written) && (IsLifted(written.Origin) || IsLost(written.Origin) || RepliesAlone(written.Origin));
 
     public bool IsDropped(Written written) =>
         written.Number > _dropped.GetValueOrDefault(written.Origin, long.MaxValue);
@@ -35,6 +44,9 @@ internal sealed class BoundaryLedger(SimulatedCluster cluster)
 
     private bool IsLifted(IncarnationId origin) =>
         Known.Any(boundary => boundary.Origin == origin && boundary.Phase == BoundaryPhase.Lifted);
+
+    // The nodes that knew the boundary have lost their disks or are down, so the old leader cannot learn of it.
+    private bool IsLost(IncarnationId origin) => !Known.Any(boundary => boundary.Origin == origin);
 
     // It is on the other side of a partition, and will lift the boundary when it hears of it.
     private bool RepliesAlone(IncarnationId origin) => cluster.Machines.Any(machine =>

@@ -148,6 +148,7 @@ internal sealed class Invariants
         view.Cluster.Accepted = TakeDown;
         view.Cluster.Recovered = machine => Each(machine, i => i.OnRecovered(machine));
         view.Cluster.RebuildBegun = machine => Each(machine, i => i.OnRebuildBegun(machine));
+        view.Cluster.BoundariesSeen = view.Boundaries.Note;
         view.Cluster.Truncating = (_, truncation) => view.Boundaries.OnTruncating(truncation);
         view.Cluster.Truncating += (machine, truncation) => Each(machine, i => i.OnTruncating(machine, truncation));
         view.Cluster.Founded = machine => Each(machine, i => i.OnFounded(machine));

@@ -40,7 +40,7 @@ public sealed partial class Replica
                 Window.Advance();
                 _stream.Backfills.RequestAll();
                 break;
-            case Acknowledge or AcknowledgeRequest or CopyRequest or CopyConfirmation:
+            case Acknowledge or AcknowledgeRequest or CopyRequest or CopyConfirmation or LogSyncRequest or LogSynced:
                 RouteAcknowledgement(message);
                 break;
             case ReplicaStatus status:
@@ -75,6 +75,7 @@ public sealed partial class Replica
                 break;
             // A lost leader's changes of indexes count only as far as its mutations do.
             case IndexUpdate late when _stream.Origins.Boundaries.Fences(late.Replica):
+            case IndexAnswer answer when _stream.Origins.Boundaries.Fences(answer.Update.Replica):
                 break;
             case UsersUpdate or IndexUpdate or IndexRequest or IndexAnswer:
                 Definitions.Receive(message);
@@ -121,6 +122,12 @@ public sealed partial class Replica
                 break;
             case CopyConfirmation confirmation:
                 CopyWait.Receive(confirmation);
+                break;
+            case LogSyncRequest request:
+                _stream.Syncs.Receive(request);
+                break;
+            case LogSynced answer:
+                _stream.Syncs.Receive(answer);
                 break;
             default:
                 break;

@@ -1,5 +1,8 @@
 namespace KvStore.Engine.Downing;
 
+// Akka's resolver prefers no cluster to two, so it downs everyone when reachability keeps changing. KvStore's consensus
+// is safe with two clusters, and they merge again.
+//
 // The rule needs the kvstore transport and two actor systems. The simulator's runtime shares it. Each hazard has led to
 // one choice:
 // * One faulty observer flags healthy members as unreachable. A member counts as connected if it has seen the current
@@ -17,7 +20,7 @@ namespace KvStore.Engine.Downing;
 
 /// <summary>
 /// Decides which members to down, on every member. It is Akka's <c>keep-majority</c>, changed so that a connected
-/// majority of a group's voters stays (docs/internals/akka.md). Pure: views and the time go in, and steps come out.
+/// majority of a group's voters stays. Pure: views and the time go in, and steps come out.
 /// Consensus does not depend on it, so a wrong decision costs a rejoin and no data.
 /// </summary>
 internal sealed class DowningRule(UniqueAddress self, DowningPolicy policy)

@@ -39,6 +39,16 @@ internal static class MutationFormats
             (byte)'i',
             static (to, m) => WritePlace(to, m.Replica, m.Origin, m.Number),
             static (ref from) => new(from.Incarnation(), from.Incarnation(), from.Number())),
+        new ByteFormat<PeerMessage, LogSyncRequest>(
+            (byte)'4',
+            static (to, m) => WritePosition(to, m.Replica, m.Position),
+            static (ref from) => new(from.Incarnation(), from.Vector()),
+            static m => SizeOf(m.Position)),
+        new ByteFormat<PeerMessage, LogSynced>(
+            (byte)'5',
+            static (to, m) => WritePosition(to, m.Replica, m.Synced),
+            static (ref from) => new(from.Incarnation(), from.Vector()),
+            static m => SizeOf(m.Synced)),
         new ByteFormat<PeerMessage, BackfillRequest>(
             (byte)'R',
             static (to, m) => WritePlace(to, m.Replica, m.Origin, m.From),
@@ -102,6 +112,15 @@ internal static class MutationFormats
 
     private static BackfillEnd ReadEnd(ref ByteReader from) =>
         new(from.Incarnation(), from.Incarnation(), from.Number(), from.Number(), from.Number());
+
+    private static int SizeOf(VersionVector position) =>
+        sizeof(ulong) + sizeof(int) + (position.Count * ReplicationFields.VectorEntryBytes);
+
+    private static void WritePosition(ByteWriter to, IncarnationId replica, VersionVector position)
+    {
+        to.Incarnation(replica);
+        to.Vector(position);
+    }
 
     private static void WritePlace(ByteWriter to, IncarnationId replica, IncarnationId origin, long number)
     {

@@ -119,6 +119,8 @@ public sealed class PeerCodecTests
     [
         new AcknowledgeRequest(new(7), new(8), 9),
         new CopyRequest(new(7), 9),
+        new LogSyncRequest(new(7), new([new(new(8), new(9, Clock: 0))])),
+        new LogSynced(new(7), new([new(new(8), new(9, Clock: 10))])),
         new EarlyMutations(new Mutations(new(7), 4, 1, new byte[] { 3, 1, 0, 0, 0, 0, 0, 0, 0 })),
         new CopyConfirmation(new(7), new(8), 9),
         new MutationsPart(3, 9, new Mutations(new(7), 4, 1, new byte[] { 3, 1, 0, 0, 0, 0, 0, 0, 0 })),

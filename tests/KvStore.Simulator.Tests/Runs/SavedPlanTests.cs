@@ -18,6 +18,7 @@ public static class SavedPlanTests
             "a crash or a second rebuild interrupted a return",
         ["a-slow-disk-beside-a-crash-loop-does-not-stop-collection"] =
             "a crash or a second rebuild interrupted a return",
+        ["an-empty-node-loads-from-an-old-leader-that-fails-again"] = "a merge ended a stable period",
     };
 
     private static string Folder => Path.Combine(AppContext.BaseDirectory, "SavedPlans");

@@ -1,5 +1,6 @@
 using KvStore.Core;
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Versioning;
 using KvStore.Node.Disk;
@@ -31,6 +32,7 @@ internal sealed class AcknowledgedWritesSurvive(RunView view) : Invariant(view)
     private readonly Dictionary<IncarnationId, Account> _accounts = [];
     private readonly Dictionary<string, VersionStamp> _taken = [];
     private readonly Promises _committed = new();
+    private readonly List<Written> _flushes = [];
 
     public override string Name => "acknowledged writes survive";
 
@@ -43,6 +45,8 @@ internal sealed class AcknowledgedWritesSurvive(RunView view) : Invariant(view)
         if ((written.Kind == RecordKind.Deleted || written.ExpiresAtMs != 0)
             && written.Version > _taken.GetValueOrDefault(written.Key))
             _taken[written.Key] = written.Version;
+        if (written.Kind == RecordKind.Flush)
+            _flushes.Add(written);
     }
 
     public override void OnStarted(Machine machine)
@@ -67,6 +71,13 @@ internal sealed class AcknowledgedWritesSurvive(RunView view) : Invariant(view)
         holding.Applied.Clear();
         _accounts[machine.Process!.Replica!.Incarnation] = new Account(holding.Promises);
         View.Coverage.Hit("check promises ended by a rebuild");
+    }
+
+    // A client's flush has removed its keys. They come back only if a peer still has them, and that one is held to it.
+    public override void OnTruncating(Machine machine, TruncationItem truncation)
+    {
+        if (_flushes.Exists(flush => flush.Origin == truncation.Origin && View.Boundaries.IsDropped(flush)))
+            OnRebuildBegun(machine);
     }
 
     public override void OnReturned(ClientOperation operation)

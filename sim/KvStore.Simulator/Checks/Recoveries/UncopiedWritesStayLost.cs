@@ -3,6 +3,7 @@ using KvStore.Core.Replication;
 using KvStore.Core.Replication.MutationStreams;
 using KvStore.Simulator.Clients;
 using KvStore.Simulator.Cluster;
+using KvStore.Simulator.Ledgers;
 
 namespace KvStore.Simulator.Checks.Recoveries;
 
@@ -61,6 +62,19 @@ internal sealed class UncopiedWritesStayLost(RunView view) : Invariant(view)
         }
     }
 
+    // A later process of the deposed leader has written on top of them, even if that reply still waits for a copy.
+    public override void OnAccepted(Written written)
+    {
+        foreach (var (origin, kept) in _kept)
+        {
+            if (kept.Machine.Process?.Replica is not { } replica || replica.Incarnation != written.Origin)
+                continue;
+            var isUnaware = written.Origin != origin && replica.Status.Boundaries.All(b => b.Origin != origin);
+            if (isUnaware && NumberAt(replica, origin) > kept.Last && _kept.Remove(origin))
+                Omit("writes that their node has served without its peers");
+        }
+    }
+
     public override void AtCheckpoint(Machine machine)
     {
         if (machine.Process!.Replica is not { Ready: true } replica)
@@ -95,11 +109,14 @@ internal sealed class UncopiedWritesStayLost(RunView view) : Invariant(view)
     private static long NumberAt(Replica replica, IncarnationId origin) =>
         Math.Max(replica.Status.Vector()[origin].Number, replica.Status.Collected[origin].Number);
 
-    // The peers then load from it, tail and all.
-    private bool IsLastCopy(Machine deposed, Machine serving, IncarnationId origin) =>
-        serving == deposed && NumberAt(deposed.Process!.Replica!, origin) > _kept[origin].Last
-        && !View.Recovered.Any(other => other != deposed && _holders.Contains(other.Process!.Replica!.Status.ReplicaId))
-        && View.Recovered.Any(other => other != deposed);
+    // The empty nodes then load from it, tail and all. It may have failed again since.
+    private bool IsLastCopy(Machine deposed, Machine serving, IncarnationId origin)
+    {
+        var others = View.Recovered.Where(other => other != deposed).ToList();
+        if (others.Count == 0 || NumberAt(serving.Process!.Replica!, origin) <= _kept[origin].Last)
+            return false;
+        return !others.Exists(other => _holders.Contains(other.Process!.Replica!.Status.ReplicaId));
+    }
 
     private bool HasOtherLastCopies(Machine deposed, IncarnationId origin)
     {
@@ -131,7 +148,8 @@ internal sealed class UncopiedWritesStayLost(RunView view) : Invariant(view)
         foreach (var (origin, tail) in _deposed.Where(deposed => deposed.Value.Machine != leader))
         {
             var others = View.Machines.Where(other => other != tail.Machine).Select(static m => m.Process?.LastReplica);
-            _holders.UnionWith(others.OfType<Replica>().Select(static replica => replica.Status.ReplicaId));
+            var complete = others.OfType<Replica>().Where(static replica => NodeInspection.StageOf(replica).IsComplete);
+            _holders.UnionWith(complete.Select(static replica => replica.Status.ReplicaId));
             var copied = others.OfType<Replica>().Max(replica => NumberAt(replica, origin));
             if (leader.Process!.Replica!.Status.Boundaries.Any(b => b.Origin == origin && b.End.Number > copied))
                 Omit("takeovers with a gap that no survivor could fill");

@@ -63,8 +63,9 @@ public sealed class Quorum
     /// <summary>Which running voters cannot vote yet, and for whom they wait; null if all of them can.</summary>
     public string? PendingVoters => Electorate.Pending;
 
-    /// <summary>True while this voter's answer waits for a sync, whatever the fsync policy is.</summary>
-    public bool AwaitsSync => _voter.AwaitsSync || _definitions.AwaitsSync || Reserved.AwaitsSync;
+    /// <summary>True while this voter's answer or a WAITAOF waits for a sync, whatever the fsync policy is.</summary>
+    public bool AwaitsSync =>
+        _voter.AwaitsSync || _definitions.AwaitsSync || Reserved.AwaitsSync || _stream.Syncs.AwaitsSync;
 
     /// <summary>Chooses the voters that a round asks first.</summary>
     public Thrift Thrift => _proposer.Thrift;
@@ -100,6 +101,10 @@ public sealed class Quorum
             _stream.AskAcknowledgementsOf(last.Leader, last.Number);
     }
 
+    /// <summary>Has a connection's writes synced now: on this replica, on its peers, or on both.</summary>
+    public void AskSyncs(long number, ForwardedWrites forwarded, bool here, bool onPeers) =>
+        _stream.Syncs.Ask(PositionOf(number, forwarded), here, onPeers);
+
     /// <summary>
     /// Counts the serving peers that have applied and logged this replica's mutations up to a number, and a
     /// connection's forwarded writes.
@@ -107,7 +112,7 @@ public sealed class Quorum
     public int CountHolding(long number, ForwardedWrites? forwarded = null) =>
         CountPeers(number, forwarded, onDisk: false);
 
-    /// <summary>Counts the serving peers that have synced them. Peers report this twice a second.</summary>
+    /// <summary>Counts the serving peers that have synced them.</summary>
     public int CountSynced(long number, ForwardedWrites? forwarded = null) =>
         CountPeers(number, forwarded, onDisk: true);
 
@@ -217,7 +222,11 @@ public sealed class Quorum
         Settle();
     }
 
-    internal void SyncClaimed() => _definitions.Settle();
+    internal void SyncClaimed()
+    {
+        _definitions.Settle();
+        _stream.Syncs.SyncClaimed();
+    }
 
     private void Settle()
     {

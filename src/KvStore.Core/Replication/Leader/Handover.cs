@@ -25,6 +25,8 @@ internal sealed class Handover(ReplicaContext context, Peers peers, MutationStre
         if (!_leaders.Contains(leader))
             _leaders.Add(leader);
         Adopt(leader);
+        if (!leader.Leader.IsActive)
+            ProposeForLostClaimants();
         // Their claimant has stepped down.
         if (leader.Leader.IsActive && leader.Status!.Leader.IsActive)
             Proposals.ForEach(Boundaries.Lift);
@@ -46,6 +48,7 @@ internal sealed class Handover(ReplicaContext context, Peers peers, MutationStre
         var open = Proposals.Where(proposal => MayRecord(proposal.Origin, present) && !IsComplete(proposal)).ToList();
         foreach (var proposal in open)
             stream.Causality.Fetch(new VersionVector([new(proposal.Origin, proposal.End)]));
+        stream.RequestOwnReceipts(live);
         var isReady = open.Count == 0 && !(stream.CopyWait.HasBoundaries && stream.Receipts.AwaitsAnswer);
         // A gap that no replica can fill must not hold commands up.
         return isReady || context.RunningMs - _waitsSinceMs >= context.Times.TimeoutMs;
@@ -62,6 +65,13 @@ internal sealed class Handover(ReplicaContext context, Peers peers, MutationStre
                 Boundaries.Lift(proposal);
         }
         _leaders.Clear();
+    }
+
+    // This replica may have been their only follower, so the next claimant does not know that they got requests.
+    private void ProposeForLostClaimants()
+    {
+        foreach (var lost in _leaders.Where(leader => !leader.Leader.IsActive && !peers.IsLive(leader)))
+            Propose(lost, [.. peers.All.Where(peers.IsLive)]);
     }
 
     private void Propose(Peer lost, List<Peer> live)

@@ -136,7 +136,9 @@ public sealed class Leadership
         get
         {
             var hasLeader = _election.Followed is { Leader.IsActive: true, Health.Answers: true };
-            if ((hasLeader && !IsBeingDeposed) || _election.OutOfReach is not null)
+            // The peers may have heard a failed leader a little longer than this replica, and still follow it.
+            var isCutOff = _context.RunningMs - _election.OutOfReach?.SinceMs >= _context.Times.TimeoutMs;
+            if ((hasLeader && !IsBeingDeposed) || isCutOff)
                 return false;
             return _peers.Replicas.MeetsEveryMajority(1 + _peers.All.Count(_peers.IsLive));
         }

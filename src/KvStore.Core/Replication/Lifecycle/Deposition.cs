@@ -94,6 +94,9 @@ internal sealed class Deposition(
             return false;
         foreach (var (origin, held) in stream.Origins.Vector().Where(mark => mark.Key != dropped))
         {
+            // A peer has its own writes, even if its last status is older.
+            if (live.Exists(peer => peer.Replica == origin))
+                continue;
             var available = live.Max(peer => Math.Max(peer.Vector[origin].Number, CollectedAt(peer, origin)));
             if (available < held.Number && !stream.Backlog.From(origin, available + 1).Any())
                 return true;

@@ -108,6 +108,9 @@ internal sealed class Peer(IncarnationId replica, string member, Peers peers)
         Progress.OnPosition(VersionVector.Empty);
     }
 
+    /// <summary>Takes in a sync that it reports ahead of its status.</summary>
+    public void NoteSynced(VersionVector synced) => Synced = VersionVector.Max(Synced, synced);
+
     /// <summary>Takes in its status.</summary>
     /// <param name="status">The status.</param>
     /// <param name="wallMs">This node's wall clock.</param>

@@ -54,6 +54,12 @@ public sealed class Definitions
     public bool IsRestoring => _context.Stage.IsRecovering
         || (IsDamaged && !IsConfirmed && (_context.Stage.NeedsDonor || _peers.Serving().Any()));
 
+    /// <summary>True if the serving peers last reported these definitions, so no known change is missing.</summary>
+    public bool MatchesPeers => _peers.Serving().All(peer => peer.DefinitionsHash == Current.Hash);
+
+    /// <summary>Whether the active protocol allows notes.</summary>
+    public bool HasNotes => _context.Has(Capability.UserSources);
+
     /// <summary>True once a replica with a damaged folder has the definitions of a serving peer.</summary>
     public bool IsConfirmed { get; internal set; }
 
@@ -82,16 +88,31 @@ public sealed class Definitions
     public string? PutUsers(params IReadOnlyList<(string Name, string Rules)> changes) =>
         Put(DefinitionKind.User, changes);
 
+    /// <summary>
+    /// Stores users and notes as one change, which needs <see cref="HasNotes"/>. A null value removes a note. Returns
+    /// null, or an error line.
+    /// </summary>
+    public string? PutUsers(
+        IReadOnlyList<(string Name, string Rules)> changes, IEnumerable<(string Name, string? Value)> notes)
+    {
+        var texts = notes.Select(static note => (DefinitionSet.NotePrefix + note.Name, SettingText(note.Value)));
+        var refusal = Prepare(Current, DefinitionKind.User, changes, out var next)
+            ?? Prepare(next, DefinitionKind.Setting, [.. texts], out next);
+        if (refusal is null)
+            Publish(next);
+        return refusal;
+    }
+
     /// <summary>Sets the users to store if this replica founds a database. Returns null, or an error line.</summary>
     public string? SetInitialUsers(IReadOnlyList<(string Name, string Rules)> users)
     {
         _initialUsers = users;
-        return Prepare(DefinitionKind.User, users, out _);
+        return Prepare(Current, DefinitionKind.User, users, out _);
     }
 
     /// <summary>Stores settings, all or none. A null value removes one. Returns null, or an error line.</summary>
     public string? PutSettings(IEnumerable<(string Name, string? Value)> changes) =>
-        Put(DefinitionKind.Setting, [.. changes.Select(static c => (c.Name, c.Value is null ? "" : "=" + c.Value))]);
+        Put(DefinitionKind.Setting, [.. changes.Select(static c => (c.Name, SettingText(c.Value)))]);
 
     /// <summary>Stores libraries, all or none. Empty code deletes one. Returns null, or an error line.</summary>
     public string? PutLibraries(params IReadOnlyList<(string Name, string Code)> changes) =>
@@ -226,6 +247,8 @@ public sealed class Definitions
             Changed?.Invoke();
     }
 
+    private static string SettingText(string? value) => value is null ? "" : "=" + value;
+
     private static string TooMany(string noun, int maxCount, int maxBytes) =>
         $"ERR too many {noun}: the limit is {maxCount}, with {maxBytes} bytes in all";
 
@@ -301,16 +324,19 @@ public sealed class Definitions
 
     private string? Put(DefinitionKind kind, IReadOnlyList<(string Name, string Text)> changes)
     {
-        var refusal = Prepare(kind, changes, out var next);
+        var refusal = Prepare(Current, kind, changes, out var next);
         if (refusal is null)
             Publish(next);
         return refusal;
     }
 
     private string? Prepare(
-        DefinitionKind kind, IReadOnlyList<(string Name, string Text)> changes, out DefinitionSet next)
+        DefinitionSet from,
+        DefinitionKind kind,
+        IReadOnlyList<(string Name, string Text)> changes,
+        out DefinitionSet next)
     {
-        next = Current;
+        next = from;
         foreach (var (name, text) in changes)
         {
             if (name.Length == 0 || Encoding.UTF8.GetByteCount(name) > DefinitionSet.MaxNameBytes)

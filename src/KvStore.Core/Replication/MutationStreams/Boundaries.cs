@@ -5,7 +5,7 @@ namespace KvStore.Core.Replication.MutationStreams;
 // successor decides once where they end, as Kafka's leader epochs do. Every status carries the boundaries.
 //
 // 1. Proposed. A claimant that hears every replica but the lost leader proposes a boundary (Handover). Each follower
-//    raises it to what it has of that origin, and takes nothing beyond it.
+//    raises it to what it has of that origin, and takes nothing beyond it. A follower adds those of lost claimants.
 // 2. Recorded. Once all have answered and the claimant has fetched their writes, it records the boundary, and runs its
 //    first command. A forwarded request without a receipt up to the boundary has not run, and runs now (Receipts).
 // 3. A replica that has writes beyond a recorded boundary drops them if its log shows that no client was told of them

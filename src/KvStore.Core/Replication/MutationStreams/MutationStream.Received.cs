@@ -8,6 +8,8 @@ internal sealed partial class MutationStream
     /// <summary>A replica that has loaded fetches this many of each origin, for the requests in flight.</summary>
     private const int MutationsAfterLoad = 64;
 
+    private IncarnationId _ownReceiptsOf;
+
     // What a loading replica has from its donor so far is as of this clock; anything older that matters comes with a
     // chunk.
     private ulong LoadedClock => context.Stage.Source?.Clock ?? context.Watermark.Clock;
@@ -200,6 +202,23 @@ internal sealed partial class MutationStream
             if (origin != context.Identity.Incarnation && mark.Number > 0)
                 Origins.Of(origin).Announce(Math.Min(mark.Number, before[origin].Number));
         }
+    }
+
+    /// <summary>
+    /// Fetches the last mutations of this node's previous process, once. The requests that it left unanswered may come
+    /// back to this node, and a restart empties the backlog.
+    /// </summary>
+    public void RequestOwnReceipts(List<Peer> live)
+    {
+        if (context.CopyPromise is not { Origin: var origin } || origin == _ownReceiptsOf || !CopyWait.HasBoundaries)
+            return;
+        var last = origin == context.Identity.Incarnation ? 0 : Origins.AppliedOf(origin);
+        if (last == 0 || _backlog.EndingAt(origin, last).Count > 0)
+            return;
+        if (live.Find(peer => peer.Vector[origin].Number >= last) is not { } donor)
+            return;
+        _ownReceiptsOf = origin;
+        Receipts.Begin(origin, Math.Max(1, last - MutationsAfterLoad + 1), last, donor.Replica);
     }
 
     private void RequestReceipts(VersionVector vector, IncarnationId donor)

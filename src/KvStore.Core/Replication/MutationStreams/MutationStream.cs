@@ -84,6 +84,8 @@ internal sealed partial class MutationStream(
 
     public CopyConfirmations Confirmations => field ??= new(context, peers, Origins);
 
+    public RequestedSyncs Syncs => field ??= new(context, peers, Origins);
+
     private ForwardedWaits ForwardedWaits => field ??= new(context, peers, Origins, Window);
 
     /// <summary>While it is set, a message that is due waits for the end of the command.</summary>
@@ -98,7 +100,7 @@ internal sealed partial class MutationStream(
     /// </summary>
     public bool NeedsFlush =>
         Origins.Pending.Length > 0 || context.Outbox.HasUnwritten || _asks || _askedCommit > 0 || MayAcknowledge
-        || ForwardedWaits.HasAnswers || CopyWait.NeedsFlush || Confirmations.NeedsFlush;
+        || ForwardedWaits.HasAnswers || CopyWait.NeedsFlush || Confirmations.NeedsFlush || Syncs.NeedsFlush;
 
     /// <summary>False while no log, peer or subscriber could read a mutation.</summary>
     public bool HasReaders =>
@@ -176,6 +178,7 @@ internal sealed partial class MutationStream(
         Window.Tick();
         CopyWait.Tick();
         Confirmations.Tick();
+        Syncs.Tick();
         Receipts.Tick();
         if (_backlog.Added != _backlogCheck.Added)
             _backlogCheck = (_backlog.Added, context.ElapsedMs + BacklogQuietMs);
@@ -193,6 +196,7 @@ internal sealed partial class MutationStream(
         PublishPending();
         CopyWait.Flush();
         Confirmations.Flush();
+        Syncs.Flush();
         if (_asks)
             AskAcknowledgementsOf(context.Identity.Incarnation, _asksForClient ? 0 : Origins.Pending.Last);
         if (_askedCommit > 0)

@@ -52,6 +52,9 @@ public sealed class DefinitionSet
     /// <summary><see cref="MaxIndexes"/> for a set that is not split.</summary>
     public const int MaxUnsplitIndexes = MaxDeleted;
 
+    /// <summary>Begins the name of a setting that is a note: from protocol 20 on, a fact about users.</summary>
+    internal const string NotePrefix = "#";
+
     // Only the latest deletions are remembered. A node that has missed more may bring a definition back.
     private const int MaxDeleted = 1024;
 
@@ -95,8 +98,9 @@ public sealed class DefinitionSet
     public IEnumerable<(string Name, string Rules)> Users => Live(DefinitionKind.User);
 
     /// <summary>The settings that have a value, ordered by name.</summary>
-    public IEnumerable<(string Name, string Value)> Settings =>
-        Live(DefinitionKind.Setting).Select(static setting => (setting.Name, setting.Text[1..]));
+    public IEnumerable<(string Name, string Value)> Settings => Live(DefinitionKind.Setting)
+        .Where(static setting => !setting.Name.StartsWith(NotePrefix, StringComparison.Ordinal))
+        .Select(static setting => (setting.Name, setting.Text[1..]));
 
     /// <summary>The function libraries, ordered by name.</summary>
     public IEnumerable<(string Name, string Code)> Libraries => Live(DefinitionKind.Library);
@@ -142,6 +146,17 @@ public sealed class DefinitionSet
     /// <summary>The value of a setting; null if it has none.</summary>
     public string? FindSetting(string name) =>
         Find(DefinitionKind.Setting, name)?.Text is ['=', .. var value] ? value : null;
+
+    /// <summary>The value of a note; null if it has none.</summary>
+    public string? FindNote(string name) => FindSetting(NotePrefix + name);
+
+    /// <summary>The notes whose names have a prefix, without that prefix.</summary>
+    public IEnumerable<(string Name, string Value)> FindNotes(string prefix) => Live(DefinitionKind.Setting)
+        .Where(note => note.Name.StartsWith(NotePrefix + prefix, StringComparison.Ordinal))
+        .Select(note => (note.Name[(NotePrefix + prefix).Length..], note.Text[1..]));
+
+    /// <summary>Whether a user was created, changed or deleted after the database was founded.</summary>
+    public bool HasChangedUser(string name) => Find(DefinitionKind.User, name) is { Clock: > 0 };
 
     /// <summary>The later change of each definition; this instance if the other set adds nothing.</summary>
     public DefinitionSet Merge(DefinitionSet other)

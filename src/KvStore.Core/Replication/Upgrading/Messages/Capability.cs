@@ -207,6 +207,15 @@ public readonly record struct Capability(byte Since)
     /// <summary>The confirming peer gets the mutations directly, and their publications are combined.</summary>
     public static Capability EarlyMutations => new(ProtocolVersion.OneCapacity);
 
+    /// <summary>WAITAOF asks the peers to sync. Before, it waits for their periodic syncs.</summary>
+    public static Capability RequestedSyncs => new(ProtocolVersion.OneCapacity);
+
+    /// <summary>
+    /// Notes record which ACL files and configured passwords the database has seen. Before, only ACL LOAD applies a
+    /// changed file, and no command changes a configured default user.
+    /// </summary>
+    public static Capability UserSources => new(ProtocolVersion.OneCapacity);
+
     /// <summary>Whether a version has it.</summary>
     public bool IsIn(long protocol) => protocol >= Since;
 }
