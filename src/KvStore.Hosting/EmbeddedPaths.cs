@@ -22,6 +22,7 @@ internal static class EmbeddedPaths
         "kv.cluster.accepted-secret-file", "kv.gateway.tls.certificate-path", "kv.gateway.tls.key-path",
         "kv.gateway.tls.trusted-certificates-path", $"{PeerTls}.certificate.path", $"{PeerTls}.certificate.key-path",
         $"{PeerTls}.trusted-certificates-path", "kv.gateway.unix-socket", "kv.archive.folder",
+        $"{PeerTls}.client-certificate.path", $"{PeerTls}.client-certificate.key-path",
     ];
 
     public static string? Locate(string? path, string? contentRoot) =>

@@ -137,8 +137,12 @@ internal sealed class FakeNode : IServerInfo, IDataAdministration, ISnapshots, I
     {
     }
 
+    public bool HasConfiguredDefault { get; set; }
+
     public void AppendInfo(string section, InfoText info)
     {
+        if (HasConfiguredDefault)
+            info.Field("configured_default_user", 1);
     }
 
     public void OnAdministered(ClientSession session, string command) => Logged.Add(command);

@@ -37,6 +37,16 @@ public sealed class FailOverTests
     }
 
     [Fact]
+    public async Task A_write_that_crosses_the_farewell_of_a_stopping_node_is_sent_again()
+    {
+        using var first = new FakeNode(static _ => ">1\r\n+stopping\r\n");
+        using var second = new FakeNode(Serving);
+        await using var client = Client(first, second);
+        (await client.SetAsync("key", "value")).ShouldBeTrue();
+        second.Received.ShouldBe(["SET key value"]);
+    }
+
+    [Fact]
     public async Task A_read_whose_reply_is_lost_is_asked_again_elsewhere()
     {
         using var first = new FakeNode(static _ => FakeNode.Hangup);

@@ -252,6 +252,8 @@ internal sealed class TestServerInfo : IServerInfo
 
     public bool Stopping { get; set; }
 
+    public bool Closing { get; set; }
+
     public bool Draining { get; set; }
 
     public bool IsClusterMode { get; set; }

@@ -26,13 +26,15 @@ public sealed class BackupScheduleTests : IDisposable
         await using var node = await ApiNode.StartAsync("kv.clients.password = secret");
         using var client = node.Client("default:secret");
         await client.RunAsync("SET k v", "CONFIG SET maxmemory-policy allkeys-lru");
+        (await client.RunAsync("CONFIG SET requirepass changed")).ShouldContain("OK");
+        using var afterChange = node.Client("default:changed");
         var (folder, endpoints) = (Path.Combine(_folder, "backups"), node.Node.Endpoints);
         var settings = new BackupSettings { Folder = folder, Interval = Hour, Keep = 2, IncludesSettings = true };
         await using var schedule = new BackupSchedule(settings, endpoints, node.Node.System.Log, _time);
         File.WriteAllText(folder, "in the way");
         await schedule.TakeIfDueAsync(default);
         endpoints.Backups().LastError.ShouldContain(folder);
-        (await client.RunAsync("INFO persistence")).ShouldContain("backup_last_age_seconds:-1");
+        (await afterChange.RunAsync("INFO persistence")).ShouldContain("backup_last_age_seconds:-1");
         File.Delete(folder);
 
         for (var halfHours = 0; halfHours < 5; halfHours++, _time.Advance(Hour / 2))

@@ -29,6 +29,11 @@ internal sealed class ConfigurationRestore(CommandLine line, Terminal terminal, 
         var users = Chosen(file.Users, _restoresUsers, "users").ConvertAll(static user => user.Split(' '));
         if (users.Count == 0)
             return isComplete;
+        if (users.Exists(IsDefault) && await FindReasonToKeepDefaultAsync(connection) is { } reason)
+        {
+            users.RemoveAll(IsDefault);
+            terminal.WriteError($"kv: warning: user default was not restored: {reason}");
+        }
         // The connection's own user is last, because it may lose the right to change the others.
         var own = Encoding.Latin1.GetString((await connection.SendAsync("ACL", "WHOAMI")).Bytes.Span);
         foreach (var words in users.OrderBy(words => words[0] == own))
@@ -37,6 +42,19 @@ internal sealed class ConfigurationRestore(CommandLine line, Terminal terminal, 
                 await SendAsync(connection, $"user {words[0]}", ["ACL", "SETUSER", words[0], "reset", .. words[1..]]);
         }
         return isComplete;
+    }
+
+    private static bool IsDefault(string[] user) => user[0] == "default";
+
+    // The backup's default user would replace the password that this cluster was set up with.
+    private static async Task<string?> FindReasonToKeepDefaultAsync(NodeConnection connection)
+    {
+        var info = await connection.SendAsync("INFO", "doctor");
+        if (info.IsError)
+            return $"only INFO tells whether it is set in this node's configuration: {info}";
+        return info.Bytes.Span.IndexOf("configured_default_user:1"u8) >= 0
+            ? "it is set in this node's configuration (kv.clients)"
+            : null;
     }
 
     private List<string> Chosen(IReadOnlyList<byte[]> lines, bool isAsked, string what)

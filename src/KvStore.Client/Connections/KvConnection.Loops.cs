@@ -15,6 +15,10 @@ public sealed partial class KvConnection
 
     // The request whose replies are coming: the receiver's own.
     private Request? _answered;
+    private bool _isPartlyAnswered;
+
+    // The node has said that it stops, and runs no request that it has not answered.
+    private bool _isDismissed;
 
     private async Task SendAsync()
     {
@@ -74,7 +78,9 @@ public sealed partial class KvConnection
                 _quietTicks = 0;
                 while (_replies.TryRead(out var reply))
                 {
-                    if (!TryAnswer(reply) && _onPush is not null)
+                    if (IsFarewell(reply))
+                        Dismiss();
+                    else if (!TryAnswer(reply) && _onPush is not null)
                         await _onPush(reply).ConfigureAwait(false);
                 }
             }
@@ -98,7 +104,8 @@ public sealed partial class KvConnection
             return false;
         if (reply.Kind == ReplyKind.Push && !(_answered.IsAnsweredByPush && IsConfirmation(reply)))
             return false;
-        if (!_answered.Take(reply))
+        _isPartlyAnswered = !_answered.Take(reply);
+        if (_isPartlyAnswered)
             return true;
         _sent.TryDequeue(out _);
         _answered.GoOn(this);
@@ -106,6 +113,15 @@ public sealed partial class KvConnection
             Dispose();
         _answered = null;
         return true;
+    }
+
+    private static bool IsFarewell(Reply reply) =>
+        reply is { Kind: ReplyKind.Push, Items: [var text] } && text.Bytes.Span.SequenceEqual("stopping"u8);
+
+    private void Dismiss()
+    {
+        _isDismissed = !_isPartlyAnswered;
+        Close(new KvConnectionException($"lost the connection to {Endpoint}: the server closed it, because it stops"));
     }
 
     private static bool IsConfirmation(Reply push) =>
@@ -162,7 +178,7 @@ public sealed partial class KvConnection
         // No thread adds to the queues any more, or takes out of them.
         _output.Complete(_end);
         foreach (var request in _sent)
-            request.Lose(_end!, wasSent: true);
+            request.Lose(_end!, wasSent: !_isDismissed);
         foreach (var request in _leaving.Skip(_written).Concat(_queued))
             request.Lose(_end!, wasSent: false);
         _ended.TrySetResult(_end!);

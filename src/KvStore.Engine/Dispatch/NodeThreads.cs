@@ -1,5 +1,12 @@
 namespace KvStore.Engine.Dispatch;
 
+// The threads of a node, so that heartbeats never wait for a long command:
+//   kv-loop      the store, clients' actors and sockets, and peers' data connections; without epoll, the workers do
+//   kv-control   connects, accepts and peers' control connections
+//   kv-worker    this pool: the other actors, Akka's own, and TLS handshakes
+//   kv-timers    the scheduler and the transport's timeouts
+//   kv-disk      syncs and other slow file operations
+
 /// <summary>
 /// The thread pool of all nodes in the process. .NET's belongs to the application, which may block it for seconds, and
 /// a node that is silent for so long loses its peers. Threads start on demand and end when idle. Thread-safe.

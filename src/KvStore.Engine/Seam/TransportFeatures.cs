@@ -18,5 +18,6 @@ public sealed record TransportFeatures(string Title, string? SecretSetting, Func
         static path => path is $"{Tcp}.ssl.certificate.path" or $"{Tcp}.ssl.certificate.password"
             or $"{Tcp}.ssl.certificate.key-path" or $"{Tcp}.ssl.trusted-certificates-path"
             or $"{Tcp}.ssl.require-mutual-authentication" or $"{Tcp}.ssl.validate-certificate-hostname"
-            or $"{Tcp}.ssl.suppress-validation");
+            or $"{Tcp}.ssl.suppress-validation" or $"{Tcp}.ssl.client-certificate.path"
+            or $"{Tcp}.ssl.client-certificate.key-path" or $"{Tcp}.ssl.client-certificate.password");
 }

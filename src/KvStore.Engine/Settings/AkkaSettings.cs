@@ -23,6 +23,7 @@ internal static class AkkaSettings
         akka.remote.dot-netty.tcp {
           maximum-message-size = 0b
           ssl { certificate { key-path = "", flags = [] }, trusted-certificates-path = "" }
+          ssl.client-certificate { path = "", key-path = "", password = "" }
         }
         akka.cluster.pub-sub.deliver-to-publisher = off
         """;

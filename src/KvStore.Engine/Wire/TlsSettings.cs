@@ -11,7 +11,7 @@ namespace KvStore.Engine.Wire;
 /// certificate.
 /// </summary>
 /// <remarks>
-/// DotNetty lacks <c>certificate.key-path</c>, for a certificate and key in PEM, and
+/// DotNetty lacks <c>certificate.key-path</c>, for a certificate and key in PEM, <c>client-certificate</c> and
 /// <c>trusted-certificates-path</c>. Certificates in the system's store, by thumbprint, are not read. Revocation is not
 /// checked, as on DotNetty.
 /// </remarks>
@@ -56,14 +56,14 @@ internal sealed class TlsSettings
     /// read.</exception>
     internal static TlsSettings Read(Config config)
     {
-        var path = Text(config, "certificate.path")
+        var own = CertificateFiles.Read(config, "certificate")
             ?? throw new ConfigurationException(
                 $"{Section}.certificate.path is missing: enable-ssl needs a certificate with its key.");
-        var (password, keyPath) = (Text(config, "certificate.password"), Text(config, "certificate.key-path"));
+        var asClient = CertificateFiles.Read(config, "client-certificate");
         var roots = Text(config, "trusted-certificates-path");
-        string?[] files = [path, keyPath, roots];
+        string?[] files = [own.Path, own.KeyPath, asClient?.Path, asClient?.KeyPath, roots];
         return new TlsSettings(
-            new FileValue<Certificates>([.. files.OfType<string>()], () => Load(path, keyPath, password, roots)))
+            new FileValue<Certificates>([.. files.OfType<string>()], () => Load(own, asClient, roots)))
         {
             SuppressesValidation = config.GetBoolean($"{Section}.suppress-validation"),
             RequiresMutualAuthentication =
@@ -76,7 +76,7 @@ internal sealed class TlsSettings
     internal SslClientAuthenticationOptions ForClient(string host, TlsVerdict verdict) => new()
     {
         TargetHost = host,
-        ClientCertificateContext = _certificates.Current.Identity,
+        ClientCertificateContext = _certificates.Current.AsClient,
         CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
         CertificateChainPolicy = _certificates.Current.Trust?.Clone(),
         RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
@@ -93,13 +93,19 @@ internal sealed class TlsSettings
             verdict.Judge(this, certificate, chain, errors, RequiresMutualAuthentication),
     };
 
-    private static Certificates Load(string path, string? keyPath, string? password, string? roots)
+    private static Certificates Load(CertificateFiles ownFiles, CertificateFiles? clientFiles, string? roots)
     {
-        var own = Load("certificate", path, () => CertificateLoader.Load(path, keyPath, password));
+        var own = ownFiles.Load();
         var trusted = roots is null
             ? null
             : Load("trusted-certificates-path", roots, () => CertificateLoader.LoadTrusted(roots));
-        return Certificates.Of(own[0], [.. own.Skip(1)], trusted);
+        var certificates = Certificates.Of(own[0], [.. own.Skip(1)], trusted);
+        if (clientFiles?.Load() is not { } client)
+            return certificates;
+        return certificates with
+        {
+            AsClient = SslStreamCertificateContext.Create(client[0], [.. client.Skip(1)], offline: true),
+        };
     }
 
     private static T Load<T>(string key, string path, Func<T> load)
@@ -117,11 +123,24 @@ internal sealed class TlsSettings
     private static string? Text(Config config, string key) =>
         config.GetString($"{Section}.{key}") is { Length: > 0 } text ? text : null;
 
+    private sealed record CertificateFiles(string Key, string Path, string? KeyPath, string? Password)
+    {
+        public static CertificateFiles? Read(Config config, string key) => Text(config, $"{key}.path") is { } path
+            ? new(key, path, Text(config, $"{key}.key-path"), Text(config, $"{key}.password"))
+            : null;
+
+        public X509Certificate2Collection Load() =>
+            TlsSettings.Load(Key, Path, () => CertificateLoader.Load(Path, KeyPath, Password));
+    }
+
     /// <summary>
     /// The certificate that this node shows, and the authorities that it trusts; null where the system says that.
     /// </summary>
     private sealed record Certificates(SslStreamCertificateContext Identity, X509ChainPolicy? Trust)
     {
+        /// <summary>The one that it shows when it connects.</summary>
+        public SslStreamCertificateContext AsClient { get; init; } = Identity;
+
         public static Certificates Of(
             X509Certificate2 certificate, X509Certificate2Collection? intermediates, X509Certificate2Collection? trusted)
         {

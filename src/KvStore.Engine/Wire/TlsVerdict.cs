@@ -31,6 +31,11 @@ internal sealed class TlsVerdict
             return $"the certificate '{certificate.Subject}' does not match the peer's host name";
         if (settings.SuppressesValidation || !errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors))
             return null;
+        if (chain?.ChainStatus is [{ Status: X509ChainStatusFlags.NotValidForUsage }])
+        {
+            return $"the certificate '{certificate.Subject}' lacks an extended key usage: a node needs serverAuth to "
+                + "accept peers, and clientAuth to connect, which may be in a separate ssl.client-certificate";
+        }
         var found = chain is null
             ? ""
             : string.Join(

@@ -77,11 +77,13 @@ internal static partial class HostConfiguration
         var line = FromArguments(arguments.Overrides(isTls ? "akka.ssl.tcp" : "akka.tcp"));
         var isRedis = hocon is null
             && (arguments.ConfigFile is not null || arguments.RedisFlags.Count > 0 || replacesServer);
-        if (isRedis)
+        var native = line.WithFallback(outside).WithNumberedLists();
+        if (isRedis || IsLoneContainer(native, environment))
         {
-            var isLone = PeerAdmission.IsLone(line.WithFallback(outside).WithNumberedLists());
-            outside = HoconOverrides.FromEnvironment(
-                Variables(environment).Where(v => !IsUnwantedWildcard(v, directives, isLone)), Reference);
+            var isLone = PeerAdmission.IsLone(native);
+            var hasBind = isRedis && directives.Directives.Any(static d => d.Name == "bind");
+            var wanted = Variables(environment).Where(v => !IsUnwantedWildcard(v, hasBind, isLone));
+            outside = HoconOverrides.FromEnvironment(wanted, Reference).WithFallback(hocon ?? HoconObject.Empty);
         }
         var redis = RedisConfiguration.Translate(directives, line.WithFallback(outside).WithNumberedLists(), isRedis);
         redis.CheckRestrictions(line);
@@ -134,11 +136,18 @@ internal static partial class HostConfiguration
             ? Path.GetFullPath(folder)
             : null;
 
+    // Such a node needs no cluster secret, because its peer port stays on loopback. One with a public name expects
+    // peers, so it is still told to set the secret.
+    private static bool IsLoneContainer(HoconObject native, IDictionary environment) =>
+        ImageVariables.AreInImage(environment)
+        && PeerAdmission.IsLone(native)
+        && !native.Has("akka.remote.dot-netty.tcp.public-hostname");
+
     // The image sets these variables for every container, so they are not the user's choice.
-    private static bool IsUnwantedWildcard(KeyValuePair<string, string> variable, DirectiveReader redis, bool isLone) =>
+    private static bool IsUnwantedWildcard(KeyValuePair<string, string> variable, bool hasBind, bool isLone) =>
         variable.Value is "0.0.0.0" or "::" && variable.Key switch
         {
-            "KV__GATEWAY__HOST" => redis.Directives.Any(static d => d.Name == "bind"),
+            "KV__GATEWAY__HOST" => hasBind,
             "AKKA__REMOTE__DOT_NETTY__TCP__HOSTNAME" => isLone,
             _ => false,
         };

@@ -31,6 +31,7 @@ internal static class ExitReason
     /// <param name="arguments">The node's arguments; null if the process is not a node.</param>
     public static (string Text, int ExitCode)? Explain(Exception error, NodeArguments? arguments)
     {
+        var environment = Environment.GetEnvironmentVariables();
         // An aggregate's message only repeats its inner exception's.
         while (error is AggregateException { InnerException: { } inner })
             error = inner;
@@ -41,12 +42,12 @@ internal static class ExitReason
                 case HoconException:
                     return (cause.Message, ExitCodes.Configuration);
                 case NodeSettingsException or ConfigurationException when arguments is not null:
-                    return (HostConfiguration.Locate(cause.Message, arguments, Environment.GetEnvironmentVariables()),
-                        ExitCodes.Configuration);
+                    var located = HostConfiguration.Locate(cause.Message, arguments, environment);
+                    return (ContainerAdvice.AddTo(located, cause, environment), ExitCodes.Configuration);
                 case NodeSettingsException:
-                    return (cause.Message, ExitCodes.Configuration);
+                    return (ContainerAdvice.AddTo(cause.Message, cause, environment), ExitCodes.Configuration);
                 case DataFolderException:
-                    return (cause.Message, ExitCodes.Data);
+                    return (ContainerAdvice.AddTo(cause.Message, cause, environment), ExitCodes.Data);
                 case FileNotFoundException or DirectoryNotFoundException or UnauthorizedAccessException:
                     return ($"can't read {arguments?.ConfigFile}: {cause.Message}", ExitCodes.Configuration);
                 case SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse }:

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Text;
 using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Host.Local;
@@ -7,7 +8,10 @@ namespace KvStore.Host.Local;
 /// <summary>
 /// Asks every gateway for its INFO, as any monitoring would, and says what has changed.
 /// </summary>
-internal sealed class HealthWatch(IReadOnlyList<ChildNode> nodes, Action<string> print)
+/// <param name="nodes">The nodes.</param>
+/// <param name="password">The default user's in their settings; empty for none.</param>
+/// <param name="print">Shows a line.</param>
+internal sealed class HealthWatch(IReadOnlyList<ChildNode> nodes, string password, Action<string> print)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
@@ -20,6 +24,9 @@ internal sealed class HealthWatch(IReadOnlyList<ChildNode> nodes, Action<string>
 
     private readonly Dictionary<string, string> _last = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string> _groups = new(StringComparer.Ordinal);
+
+    private byte[] _login = password.Length == 0 ? []
+        : Encoding.UTF8.GetBytes($"*2\r\n$4\r\nAUTH\r\n${Encoding.UTF8.GetByteCount(password)}\r\n{password}\r\n");
 
     /// <summary>The group that a node was started in, or has reported since; empty if neither is known.</summary>
     public string GroupOf(ChildNode node) => node.Arguments.Group ?? _groups.GetValueOrDefault(node.Name, "");
@@ -101,7 +108,7 @@ internal sealed class HealthWatch(IReadOnlyList<ChildNode> nodes, Action<string>
     private void Print(ChildNode node, Health? health) =>
         print($"{node.Name} {_last[node.Name]}{(health?.Keys is { } keys ? $", {keys}" : "")}");
 
-    private static async Task<Health?> AskAsync(IPEndPoint gateway, CancellationToken cancellation)
+    private async Task<Health?> AskAsync(IPEndPoint gateway, CancellationToken cancellation)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         patience.CancelAfter(Timeout);
@@ -110,11 +117,14 @@ internal sealed class HealthWatch(IReadOnlyList<ChildNode> nodes, Action<string>
             using var client = new TcpClient();
             await client.ConnectAsync(gateway, patience.Token);
             var stream = client.GetStream();
-            await stream.WriteAsync("*1\r\n$4\r\nINFO\r\n*1\r\n$4\r\nQUIT\r\n"u8.ToArray(), patience.Token);
+            byte[] request = [.. _login, .. "*1\r\n$4\r\nINFO\r\n*1\r\n$4\r\nQUIT\r\n"u8];
+            await stream.WriteAsync(request, patience.Token);
             using var reader = new StreamReader(stream);
             var text = await reader.ReadToEndAsync(patience.Token);
-            // Who is given a password keeps it: the health is behind it then.
-            if (text.StartsWith("-NOAUTH ", StringComparison.Ordinal))
+            // The password has been changed. Each further attempt would be logged as a failed login.
+            if (text.StartsWith("-WRONGPASS ", StringComparison.Ordinal))
+                _login = [];
+            if (text.Contains("-NOAUTH ", StringComparison.Ordinal))
                 return Health.Locked;
             var fields = text.Split("\r\n")
                 .Select(static line => line.Split(':', 2))

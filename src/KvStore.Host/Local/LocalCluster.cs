@@ -27,7 +27,7 @@ internal static class LocalCluster
             var set = arguments.Overrides;
             var folder = LocalFolder.Choose(
                 ref set, Environment.GetEnvironmentVariables(), Environment.CurrentDirectory, out var note);
-            var groups = new LocalGroups(arguments, SettingsOf(set));
+            var groups = new LocalGroups(arguments, NodeSettings.From(ConfigurationOf(set)));
             var idleGroups = groups.Check(folder);
             ThrowIfPortsAreTaken(arguments);
             foreach (var line in new[] { note, idleGroups }.OfType<string>())
@@ -41,9 +41,9 @@ internal static class LocalCluster
         }
     }
 
-    private static NodeSettings SettingsOf(IReadOnlyList<string> set) =>
-        NodeSettings.From(ConfigurationFactory.ParseString(HostConfiguration.Load(
-            new NodeArguments(null, null, null, null, [], set), Environment.GetEnvironmentVariables())));
+    private static Config ConfigurationOf(IReadOnlyList<string> set) =>
+        ConfigurationFactory.ParseString(HostConfiguration.Load(
+            new NodeArguments(null, null, null, null, [], set), Environment.GetEnvironmentVariables()));
 
     private static async Task<int> RunAsync(
         LocalArguments arguments, LocalGroups groups, string folder, CancellationToken stop)
@@ -54,7 +54,7 @@ internal static class LocalCluster
             var exitCode = await StartAsync(arguments, groups, folder, nodes, stop);
             if (exitCode != ExitCodes.Ok)
                 return exitCode;
-            var watch = new HealthWatch(nodes, Print);
+            var watch = new HealthWatch(nodes, ClientAccess.ReadPassword(ConfigurationOf(arguments.Set)), Print);
             if (!await watch.WaitUntilWholeAsync(groups, stop))
                 return nodes.First(static node => node.HasExited).ExitCode;
             PrintTable(nodes, watch);

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using KvStore.Hocon;
+using KvStore.Serving.Views.Settings;
 
 namespace KvStore.Host.RedisConf;
 
@@ -40,7 +41,7 @@ internal static partial class ConfigSyntax
             .Where(static line => !HoconInclude().IsMatch(line));
         // The first line that belongs to only one of the syntaxes decides.
         return lines.TakeWhile(static line => !HoconSection().IsMatch(line))
-            .Any(static line => DirectiveNames.IsKnown(NameAndValue().Match(line).Groups["name"].Value));
+            .Any(static line => RedisDirectives.IsKnown(NameAndValue().Match(line).Groups["name"].Value));
     }
 
     [GeneratedRegex("""^include\s*(?:"|\w+\()""", RegexOptions.None, matchTimeoutMilliseconds: 1000)]

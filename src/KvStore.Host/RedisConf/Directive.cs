@@ -4,6 +4,7 @@ using System.Text.Unicode;
 using KvStore.Commands.Views.Settings;
 using KvStore.Hocon;
 using KvStore.Protocol.Text;
+using KvStore.Serving.Views.Settings;
 
 namespace KvStore.Host.RedisConf;
 
@@ -49,6 +50,8 @@ internal sealed class Directive(string name, IReadOnlyList<string> values, Sourc
             ? [.. words.Select(static word => Encoding.UTF8.GetString(word))]
             : throw new HoconException(position, "a value is not UTF-8 text; give a binary password as a user's #hash");
     }
+
+    public bool IsHarmless(DirectiveRule rule) => rule.IsHarmless(string.Join(' ', Words));
 
     public bool IsLike(Directive other) =>
         Name == other.Name && values.SequenceEqual(other.Values, StringComparer.Ordinal);

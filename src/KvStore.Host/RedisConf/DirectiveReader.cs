@@ -1,6 +1,7 @@
 using System.Text;
 using KvStore.Commands.Values;
 using KvStore.Hocon;
+using KvStore.Serving.Views.Settings;
 
 namespace KvStore.Host.RedisConf;
 
@@ -62,7 +63,7 @@ internal sealed class DirectiveReader(string? imageFolder = null)
     public void Add(Directive directive)
     {
         // The word is not shown: it may be a password that an editor has wrapped onto its own line.
-        if (!DirectiveNames.IsKnown(directive.Name))
+        if (!RedisDirectives.IsKnown(directive.Name))
         {
             throw new HoconException(directive.Position, directive.Name.Any(char.IsWhiteSpace)
                 ? "the line contains an unusual space, such as a no-break space; use plain spaces"

@@ -1,4 +1,6 @@
 using System.Net;
+using KvStore.Engine;
+using KvStore.Engine.Seam;
 
 namespace KvStore.Host.RedisConf;
 
@@ -14,10 +16,13 @@ internal static class NetworkDirectives
     public static void Translate(Translation conf, LoginSource login)
     {
         conf.Set("kv.gateway.resp-only", true, cause: null);
-        conf.Map("unixsocket", "kv.gateway.unix-socket", conf.PathOf);
+        conf.Map("unixsocket", conf.PathOf);
         var mode = conf.Take("unixsocketperm");
         conf.Set("kv.gateway.unix-socket-mode", mode?.Text ?? "0", mode);
         TranslateAddresses(conf, login);
+        conf.Map("replica-announce-ip", static d => d.Text);
+        conf.Map("replica-announce-port", static d => d.Number(IPEndPoint.MaxPort));
+        TranslatePeerCertificate(conf);
 
         var port = conf.Take("port");
         var number = port?.Number(IPEndPoint.MaxPort) ?? RedisPort;
@@ -41,7 +46,7 @@ internal static class NetworkDirectives
         var (bind, protection) = (conf.Take("bind"), conf.Take("protected-mode"));
         var isProtected = protection?.IsYes
             ?? (conf.Native.GetBoolean("kv.protected-mode", true) && conf.Native.GetBoolean(Protection, true));
-        conf.Map("protected-mode", Protection, static d => d.IsYes);
+        conf.Map("protected-mode", static d => d.IsYes);
         if (conf is { IsOpenImage: true, HasRedisDefaults: true } && login == LoginSource.None && protection is null
             && !conf.Native.Has("kv.protected-mode") && !conf.Native.Has(Protection))
         {
@@ -90,18 +95,27 @@ internal static class NetworkDirectives
         _ => IPAddress.TryParse(word, out var address) ? address : throw bind!.Error("takes IP addresses or localhost"),
     };
 
+    // Redis shows this certificate to its master. DotNetty has only one for both directions.
+    private static void TranslatePeerCertificate(Translation conf)
+    {
+        if (!conf.HasPeerTls || ActorEngine.Transport(conf.Native) != TransportFeatures.Own)
+            return;
+        conf.Map("tls-client-cert-file", conf.PathOf);
+        conf.Map("tls-client-key-file", conf.PathOf);
+        conf.Map("tls-client-key-file-pass", static d => d.Text);
+    }
+
     private static void TranslateTls(Translation conf, Directive port)
     {
         UnsupportedDirectives.CheckTls(conf);
         // Without a certificate, the port would serve plaintext.
         if (conf.Take("tls-cert-file") is not { Text: not "" })
             throw port.Error("needs tls-cert-file");
-        conf.Map("tls-cert-file", $"{Tls}.certificate-path", conf.PathOf);
-        conf.Map("tls-key-file", $"{Tls}.key-path", conf.PathOf);
-        conf.Map("tls-key-file-pass", $"{Tls}.password", static d => d.Text);
-        conf.Map("tls-ca-cert-file", $"{Tls}.trusted-certificates-path", conf.PathOf);
-        conf.Map(
-            "tls-auth-clients-user", $"{Tls}.user-by-common-name", static d => d.Choose(("CN", true), ("off", false)));
+        conf.Map("tls-cert-file", conf.PathOf);
+        conf.Map("tls-key-file", conf.PathOf);
+        conf.Map("tls-key-file-pass", static d => d.Text);
+        conf.Map("tls-ca-cert-file", conf.PathOf);
+        conf.Map("tls-auth-clients-user", static d => d.Choose(("CN", true), ("off", false)));
         var clients = conf.Take("tls-auth-clients");
         var shown = clients?.Choose(("yes", "required"), ("no", "none"), ("optional", "optional")) ?? "required";
         if (shown != "none" && conf.Take("tls-ca-cert-file") is null)

@@ -1,4 +1,5 @@
 using KvStore.Hocon;
+using KvStore.Serving.Views.Settings;
 
 namespace KvStore.Host.RedisConf;
 
@@ -27,7 +28,7 @@ internal static class RedisFlags
             rest.Dequeue();
             var name = IsFlag(argument) ? argument[2..].Split(' ', '=')[0] : "";
             var isOwnValue = others is [.., "--config" or "--name" or "--group" or "--service"];
-            if (DirectiveNames.IsKnown(name) && !isOwnValue)
+            if (RedisDirectives.IsKnown(name) && !isOwnValue)
                 flags.Add(Read(name, argument[(2 + name.Length)..], rest));
             else if (others is ["node", ..] && !TakesValue(others[^1]) && Translate(argument) is { } words)
                 others.AddRange(others.Contains(ServerOption) ? words : [.. words, ServerOption]);

@@ -11,7 +11,7 @@ internal static class StorageDirectives
 
     public static void Translate(Translation conf)
     {
-        conf.Map("dir", "kv.data-folder", _ => conf.FullPath("data"));
+        conf.Map("dir", _ => conf.FullPath("data"));
         var (appendOnly, save) = (conf.Take("appendonly"), conf.Take("save"));
         var hasLog = appendOnly?.IsYes ?? false;
         if (save is not null && !HasValidPoints(save))
@@ -23,7 +23,7 @@ internal static class StorageDirectives
             conf.Set("kv.durability", false, save);
         if (hasLog || !conf.HasRedisDefaults)
         {
-            conf.Map("appendfsync", "kv.log.fsync",
+            conf.Map("appendfsync",
                 static d => d.Choose(("always", "always"), ("everysec", "interval"), ("no", "never")));
         }
         if (!conf.HasRedisDefaults)

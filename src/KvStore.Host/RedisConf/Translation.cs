@@ -1,4 +1,5 @@
 using KvStore.Hocon;
+using KvStore.Serving.Views.Settings;
 
 namespace KvStore.Host.RedisConf;
 
@@ -17,6 +18,8 @@ internal sealed class Translation(DirectiveReader source, HoconObject native, bo
     public HoconObject Native => native;
 
     public bool HasRedisDefaults => hasRedisDefaults;
+
+    public bool HasPeerTls => native.GetBoolean("akka.remote.dot-netty.tcp.enable-ssl", false);
 
     /// <inheritdoc cref="DirectiveReader.IsOpenImage"/>
     public bool IsOpenImage => source.IsOpenImage;
@@ -47,11 +50,15 @@ internal sealed class Translation(DirectiveReader source, HoconObject native, bo
     /// <summary>The last directive with one of these names, which is the one that counts.</summary>
     public Directive? Take(params string[] names) => TakeAll(names) is [.., var last] ? last : null;
 
-    /// <summary>Translates one directive to one setting, if it is present.</summary>
-    public void Map(string name, string path, Func<Directive, object> value)
+    /// <summary>As <see cref="Take"/>, also under Redis's former word for a replica.</summary>
+    public Directive? TakeWithAlias(string name) =>
+        Take(name, name.Replace("replica", "slave", StringComparison.Ordinal));
+
+    /// <summary>Translates one directive to its setting, if it is present.</summary>
+    public void Map(string name, Func<Directive, object> value)
     {
-        if (Take(name) is { } directive)
-            Set(path, value(directive), directive);
+        if (TakeWithAlias(name) is { } directive)
+            Set(RedisDirectives.PathOf(name), value(directive), directive);
     }
 
     /// <summary>Adds a setting. Without a cause it is one of Redis's defaults.</summary>

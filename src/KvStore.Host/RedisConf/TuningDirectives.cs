@@ -1,5 +1,6 @@
 using KvStore.Core.Storage;
 using KvStore.Serving.Pipeline;
+using KvStore.Serving.Views.Settings;
 
 namespace KvStore.Host.RedisConf;
 
@@ -9,34 +10,30 @@ internal static class TuningDirectives
     /// <summary>The classes of Redis 8 for overwritten keys, changed types, arrays and the fields of hashes.</summary>
     private const string MissingEventClasses = "ocaSTIV";
 
-    private static readonly (string Name, string Path, Func<Directive, object> Value)[] Table =
+    private static readonly (string Name, Func<Directive, object> Value)[] Conversions =
     [
-        ("maxmemory", "kv.limits.memory", static d => d.Bytes() == 0 ? 0 : Math.Max(d.Bytes(), 1 << 20)),
-        ("maxmemory-policy", "kv.limits.eviction", Policy),
-        ("databases", "kv.databases", static d => Databases(d)),
-        ("maxclients", "kv.gateway.max-clients", static d => Math.Min(d.Number(), 1_000_000)),
-        ("timeout", "kv.gateway.idle-timeout", static d => $"{d.Number()}s"),
-        ("tcp-keepalive", "kv.gateway.tcp-keepalive", static d => $"{Math.Min(d.Number(), 3600)}s"),
-        ("notify-keyspace-events", "kv.notify-keyspace-events", EventClasses),
-        ("min-replicas-to-write", "kv.consistency.min-replicas-to-write", static d => d.Number()),
-        ("min-replicas-max-lag", "kv.consistency.min-replicas-max-lag", static d => $"{d.Number()}s"),
-        ("tracking-table-max-keys", "kv.limits.tracked-keys", static d => d.Number()),
-        ("proto-max-bulk-len", "kv.limits.value", static d => Math.Min(d.Bytes(), 512 << 20)),
-        ("client-query-buffer-limit", "kv.limits.request", static d => Math.Min(d.Bytes(), 1 << 30)),
-        ("availability-zone", "kv.zone", static d => d.Text),
+        ("maxmemory", static d => d.Bytes() == 0 ? 0 : Math.Max(d.Bytes(), 1 << 20)),
+        ("maxmemory-policy", Policy),
+        ("databases", static d => Databases(d)),
+        ("maxclients", static d => Math.Min(d.Number(), 1_000_000)),
+        ("timeout", static d => $"{d.Number()}s"),
+        ("tcp-keepalive", static d => $"{Math.Min(d.Number(), 3600)}s"),
+        ("notify-keyspace-events", EventClasses),
+        ("min-replicas-to-write", static d => d.Number()),
+        ("min-replicas-max-lag", static d => $"{d.Number()}s"),
+        ("tracking-table-max-keys", static d => d.Number()),
+        ("proto-max-bulk-len", static d => Math.Min(d.Bytes(), 512 << 20)),
+        ("client-query-buffer-limit", static d => Math.Min(d.Bytes(), 1 << 30)),
+        ("availability-zone", static d => d.Text),
         // Akka.NET's debug lines are far more than Redis's verbose ones.
-        ("loglevel", "akka.loglevel", static d => d.Choose(
+        ("loglevel", static d => d.Choose(
             ("debug", "DEBUG"), ("verbose", "INFO"), ("notice", "INFO"), ("warning", "WARNING"), ("nothing", "OFF"))),
     ];
 
     public static void Translate(Translation conf)
     {
-        foreach (var (name, path, value) in Table)
-        {
-            // Redis still accepts its former word for a replica.
-            if (conf.Take(name, name.Replace("replicas", "slaves", StringComparison.Ordinal)) is { } directive)
-                conf.Set(path, value(directive), directive);
-        }
+        foreach (var (name, value) in Conversions)
+            conf.Map(name, value);
         if (conf.Take("maxmemory-policy") is { } policy
             && policy.Text.EndsWith("-lrm", StringComparison.OrdinalIgnoreCase))
             conf.WarnOfDifference(policy, "evicts the least recently used keys instead, so reads also keep a key");
@@ -66,9 +63,11 @@ internal static class TuningDirectives
     public static string? ToDirective(string line)
     {
         var parts = line.Split(" = ", 2);
-        return (Array.Find(Table, row => row.Path == parts[0]).Name ?? ModuleDirectives.NameOf(parts[0])) is { } name
-            ? $"{name} {(name is "timeout" or "min-replicas-max-lag" ? parts[1].TrimEnd('s') : parts[1])}"
-            : null;
+        var rule = RedisDirectives.All.FirstOrDefault(rule => rule.Path == parts[0]);
+        if ((rule?.Name ?? ModuleDirectives.NameOf(parts[0])) is not { } name)
+            return null;
+        var isSeconds = name is "timeout" or "tcp-keepalive" or "min-replicas-max-lag";
+        return $"{name} {(isSeconds ? parts[1].TrimEnd('s') : parts[1])}";
     }
 
     private static long Databases(Directive databases) =>

@@ -101,7 +101,7 @@ internal static class UserDirectives
 
     private static IEnumerable<string> ReadAclFile(Translation conf)
     {
-        conf.Map("aclfile", AclFile, conf.PathOf);
+        conf.Map("aclfile", conf.PathOf);
         return conf.Take("aclfile") is { Text: not "" } file
             ? DirectiveReader.Statements(DirectiveReader.ReadFile(conf.PathOf(file), file.Position))
                 .Select(static line => line.Text)

@@ -37,7 +37,8 @@ internal static class NodeConfiguration
 
     /// <summary>A sentence for each setting that is accepted, but probably not meant.</summary>
     public static IEnumerable<string> Warnings(Config config) =>
-        ActorEngine.Warnings(config).Concat(PeerPort.Warnings(config)).Concat(FolderWarnings(config));
+        ActorEngine.Warnings(config).Concat(PeerPort.Warnings(config)).Concat(FolderWarnings(config))
+            .Concat(PeerCertificateUsage.Warnings(config));
 
     /// <summary>Escapes a text for quotes in HOCON.</summary>
     public static string Escape(string text) =>

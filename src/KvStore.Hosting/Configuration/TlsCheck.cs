@@ -16,6 +16,7 @@ internal static class TlsCheck
     private const string Mutual = $"{Section}.require-mutual-authentication";
     private const string Path = $"{Section}.certificate.path";
     private const string KeyPath = $"{Section}.certificate.key-path";
+    private const string Client = $"{Section}.client-certificate";
     private const string Roots = $"{Section}.trusted-certificates-path";
     private const string Thumbprint = $"{Section}.certificate.thumbprint";
     private const string FromStore = $"{Section}.certificate.use-thumbprint-over-file";
@@ -45,6 +46,8 @@ internal static class TlsCheck
             Use(chosen, Thumbprint, CheckStore);
         else
             Use(chosen, Path, CheckCertificate);
+        if (Text(chosen, $"{Client}.path") is not null || Text(chosen, $"{Client}.key-path") is not null)
+            Use(chosen, $"{Client}.path", CheckClientCertificate);
         if (Text(chosen, Roots) is not null)
             Use(chosen, Roots, CheckRoots);
     }
@@ -67,6 +70,13 @@ internal static class TlsCheck
     {
         var all = CertificateLoader.Load(path, Text(chosen, KeyPath), Text(chosen, $"{Section}.certificate.password"));
         foreach (var each in all)
+            each.Dispose();
+    }
+
+    private static void CheckClientCertificate(HoconObject chosen, string path)
+    {
+        var (keyPath, password) = (Text(chosen, $"{Client}.key-path"), Text(chosen, $"{Client}.password"));
+        foreach (var each in CertificateLoader.Load(path, keyPath, password))
             each.Dispose();
     }
 

@@ -26,6 +26,15 @@ internal sealed record AwaitPeers : INoSerializationVerificationNeeded
     public static readonly AwaitPeers Instance = new();
 }
 
+/// <summary>
+/// Asks the store of a draining node to answer with <see cref="Done"/> once no sentinel names it as the master. A node
+/// that gets no answer closes its connections anyway.
+/// </summary>
+internal sealed record AwaitSuccessor : INoSerializationVerificationNeeded
+{
+    public static readonly AwaitSuccessor Instance = new();
+}
+
 /// <summary>To a connection: its claim is granted. To the store: a reply that waits may have room.</summary>
 internal sealed record RoomGranted : INoSerializationVerificationNeeded
 {

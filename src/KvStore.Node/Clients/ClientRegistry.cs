@@ -40,8 +40,16 @@ public sealed class ClientRegistry
     private long _sentBytes;
     private int _maxClients = int.MaxValue;
     private long _idleTimeoutTicks;
+    private volatile int _keepAliveSeconds = -1;
     private Action<long>? _close;
     private Func<bool> _needsLogin = static () => false;
+
+    /// <summary>The keep-alive of new connections after CONFIG SET; null for the configured one. Any thread.</summary>
+    internal int? KeepAliveSeconds
+    {
+        get => _keepAliveSeconds is >= 0 and var seconds ? seconds : null;
+        set => _keepAliveSeconds = value ?? -1;
+    }
 
     /// <summary>Where batches go during a long script.</summary>
     internal BusyInbox Busy { get; } = new();

@@ -79,6 +79,7 @@ internal sealed class ClientListener(IActorRef gateway, GatewayEnvironment envir
                     IsToSentinel = port == _sentinelPort || port == _tlsSentinelPort,
                     PortShift = IsSeparateTls(port) ? _tlsShift : 0,
                     Job = job,
+                    IsEmbedder = input is InProcessStream,
                 },
                 ActorRefs.NoSender);
             if (_isDisposed)
@@ -221,6 +222,17 @@ internal sealed class ClientListener(IActorRef gateway, GatewayEnvironment envir
         }
     }
 
+    // The connection has inherited the configured value. A refusal was reported when its port was bound.
+    private void ChangeKeepAlive(Socket client)
+    {
+        if (environment.Clients.KeepAliveSeconds is not { } seconds || client.AddressFamily == AddressFamily.Unix)
+            return;
+        if (seconds == 0)
+            client.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, optionValue: false);
+        else
+            KeepAliveProbes.Enable(client, seconds, Math.Max(seconds / 3, 1), KeepAliveRetries);
+    }
+
     private PollLoop[] HoldLoops()
     {
         var loops = new PollLoop[_settings.Transport != GatewayTransport.Sockets && PollLoop.IsSupported
@@ -250,6 +262,7 @@ internal sealed class ClientListener(IActorRef gateway, GatewayEnvironment envir
             try
             {
                 var socket = await listener.AcceptAsync(unbound);
+                ChangeKeepAlive(socket);
                 var network = loops.Length == 0
                     ? new NetworkStream(socket, ownsSocket: true)
                     : new ClientStream(socket, loops[count % loops.Length]);

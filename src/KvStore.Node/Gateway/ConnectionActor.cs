@@ -11,7 +11,7 @@ namespace KvStore.Node.Gateway;
 // and so notices a client that leaves while its command blocks. A batch yields between two commands when its
 // BatchBudget is spent: its replies leave, and the rest waits for a round of the other clients. The behaviours are:
 // * Idle waits for input or a push, and ends after the idle timeout. Subscribed is the same without that timeout.
-// * Draining is the same while the node stops, and ends when the client has been quiet for a moment.
+// * Draining is the same while the node stops, and ends between two requests. Lingering follows its last reply.
 // * Executing waits for the store to return the batch. Blocked does too, and tells the store if the client leaves.
 // * Sending waits for the client to take the output. It ends after the write timeout, or if too many pushes wait.
 //
@@ -28,9 +28,6 @@ namespace KvStore.Node.Gateway;
 /// </summary>
 internal sealed partial class ConnectionActor : ActorBase
 {
-    /// <summary>A draining connection ends after this much silence. A request sent just then would be lost.</summary>
-    public static readonly TimeSpan Quiet = TimeSpan.FromMilliseconds(200);
-
     /// <summary>How long others wait for the memory of a command that does not end, such as WAIT.</summary>
     private const int MaxRunningSeconds = 60;
 
@@ -47,7 +44,6 @@ internal sealed partial class ConnectionActor : ActorBase
 
     private Next _afterSend;
     private long _waitingSince;
-    private bool _isDraining;
     private bool _isClosedInOrder;
 
     public ConnectionActor(ClientConnected client, GatewayEnvironment gateway)
@@ -61,6 +57,7 @@ internal sealed partial class ConnectionActor : ActorBase
             CertificateName = client.CertificateName,
             IsOnUnixSocket = client.IsOnUnixSocket,
             Job = client.Job,
+            IsEmbedder = client.IsEmbedder,
             Pushes = _pushes,
             DefaultLevels = gateway.Settings.Levels,
             WantsForwarding = client.IsInProcess,
@@ -80,6 +77,7 @@ internal sealed partial class ConnectionActor : ActorBase
         Input,
         RestOfBatch,
         Download,
+        Linger,
         Close,
     }
 
@@ -145,16 +143,6 @@ internal sealed partial class ConnectionActor : ActorBase
 
     /// <summary>Idle, but without a timeout: a subscriber may listen for ever, and the node's jobs may pause.</summary>
     private bool Subscribed(object message) => message is CheckTimeouts || Idle(message);
-
-    /// <summary>Idle while the node stops. A busy client stays, to learn from an error that it must go.</summary>
-    private bool Draining(object message)
-    {
-        if (message is not Drain)
-            return Idle(message);
-        if (Waited >= Quiet)
-            Close();
-        return true;
-    }
 
     /// <summary>Waits for the store, which has the batch.</summary>
     private bool Executing(object message)
@@ -262,8 +250,9 @@ internal sealed partial class ConnectionActor : ActorBase
         var next = status switch
         {
             BatchStatus.OutputFull => Next.RestOfBatch,
-            BatchStatus.Close => Session.AwaitsRdb ? Next.Download : Next.Close,
-            _ => Next.Pushes,
+            BatchStatus.Close when Session.AwaitsRdb => Next.Download,
+            BatchStatus.Close => IsDraining ? Next.Linger : Next.Close,
+            _ => EndsAfterReply() ? Next.Linger : Next.Pushes,
         };
         if (Commands.Output.Length > 0)
             Send(Commands.Output.Bytes.AsMemory(0, Commands.Output.Length), next);
@@ -275,6 +264,8 @@ internal sealed partial class ConnectionActor : ActorBase
     {
         if (next == Next.Close)
             Close();
+        else if (next == Next.Linger)
+            Linger();
         else if (next == Next.Download)
             ContinueDownload();
         else if (next == Next.RestOfBatch)
@@ -323,7 +314,7 @@ internal sealed partial class ConnectionActor : ActorBase
     private void AwaitInput()
     {
         _waitingSince = _gateway.Time.GetTimestamp();
-        Become(_isDraining ? Draining : Session.IsListener || Session.Job != NodeJob.None ? Subscribed : _idle);
+        Become(IsDraining ? Draining : Session.IsListener || Session.Job != NodeJob.None ? Subscribed : _idle);
     }
 
     private void Execute()
@@ -339,8 +330,6 @@ internal sealed partial class ConnectionActor : ActorBase
         _gateway.Clients.CountSent(bytes.Length);
         _transport.Send(bytes);
     }
-
-    private void BeginDraining() => _isDraining = Session.IsGone = true;
 
     private void ReportLeaving() => _gateway.Store.Tell(new ClientLeft(Session), ActorRefs.NoSender);
 

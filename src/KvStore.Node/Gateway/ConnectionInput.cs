@@ -62,6 +62,9 @@ internal sealed partial class ConnectionInput(
     /// <summary>True if the client spoke HTTP. Nothing of what it sent may be executed.</summary>
     public bool IsHttp => _parser.IsHttp;
 
+    /// <summary>True if no part of a further request has arrived.</summary>
+    public bool IsEmpty => _chunks.Count == 0 && _parser.HeldBytes == 0;
+
     public void Add(Received chunk)
     {
         gateway.Clients.CountReceived(chunk.Length);

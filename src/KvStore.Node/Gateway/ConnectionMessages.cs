@@ -58,7 +58,7 @@ internal sealed record CheckProgress : INoSerializationVerificationNeeded
     public static readonly CheckProgress Instance = new();
 }
 
-/// <summary>The node stops, and the connection ends once its client is quiet. The gateway repeats this.</summary>
+/// <summary>The node stops, and the connection ends between two requests. The gateway repeats this.</summary>
 internal sealed record Drain : INoSerializationVerificationNeeded
 {
     public static readonly Drain Instance = new();

@@ -1,6 +1,5 @@
 using System.Globalization;
 using KvStore.Engine;
-using KvStore.Node.Clients;
 using KvStore.Node.Observation;
 
 namespace KvStore.Node.Gateway;
@@ -13,10 +12,6 @@ internal sealed class GatewayActor : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan DrainPatience = TimeSpan.FromSeconds(3);
-    // Nobody is answered any more by a store that has failed: clients are to find another node soon.
-    private static readonly TimeSpan FailedPatience = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan PeersPatience = TimeSpan.FromSeconds(3);
 
     private readonly GatewayEnvironment _environment;
     private readonly NodeEndpoints _endpoints;
@@ -42,7 +37,8 @@ internal sealed class GatewayActor : UntypedActor, IWithTimers
         _environment.Clients.CloseWith(id => self.Tell(new KillClient(id), ActorRefs.NoSender));
         _bound = Bind();
         Timers.StartPeriodicTimer(CheckTimeouts.Instance, CheckTimeouts.Instance, SweepInterval);
-        AddShutdownTasks();
+        var shutdown = new GatewayShutdown(CoordinatedShutdown.Get(Context.System), self, _environment, _endpoints);
+        shutdown.Add(_drained.Task);
     }
 
     protected override void PostStop()
@@ -84,7 +80,7 @@ internal sealed class GatewayActor : UntypedActor, IWithTimers
                 break;
             case StopGateway stop:
                 _listener.Unbind();
-                Timers.StartPeriodicTimer(Drain.Instance, Drain.Instance, ConnectionActor.Quiet / 4);
+                Timers.StartPeriodicTimer(Drain.Instance, Drain.Instance, ConnectionActor.BurstGap);
                 Timers.StartSingleTimer(DrainTimedOut.Instance, DrainTimedOut.Instance, stop.Patience);
                 DrainConnections();
                 break;
@@ -165,40 +161,5 @@ internal sealed class GatewayActor : UntypedActor, IWithTimers
         _warnedOfHttpAt = _environment.Time.GetTimestamp();
         _log.Warning(
             "closed the connection from {0}: it sent an HTTP request, possibly a cross-protocol attack", address);
-    }
-
-    private void AddShutdownTasks()
-    {
-        var (shutdown, self) = (CoordinatedShutdown.Get(Context.System), Self);
-        var (_, _, store, clients, time) = _environment;
-        var outOfTime = _endpoints.OutOfTime.Task;
-        _endpoints.DrainWorkers = async () =>
-        {
-            if (shutdown.ShutdownReason is NodeFailed || _endpoints.IsStopping || _endpoints.IsDraining
-                || !clients.Sessions.Any(static session => session.IsWorker))
-                return;
-            _endpoints.IsDraining = true;
-            await Task.WhenAny(Task.Delay(NodeEndpoints.WorkersPatience, time), outOfTime);
-        };
-        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "drain-workers", async () =>
-        {
-            await _endpoints.DrainWorkers();
-            return Done.Instance;
-        });
-        shutdown.AddTask(CoordinatedShutdown.PhaseServiceUnbind, "stop-gateway", async () =>
-        {
-            _endpoints.IsStopping = true;
-            var patience = shutdown.ShutdownReason is NodeFailed ? FailedPatience : DrainPatience;
-            self.Tell(new StopGateway(patience), ActorRefs.NoSender);
-            await Task.WhenAny(_drained.Task, outOfTime);
-            return Done.Instance;
-        });
-        shutdown.AddTask(CoordinatedShutdown.PhaseServiceRequestsDone, "await-peers", async () =>
-        {
-            // A store that has failed answers nothing.
-            if (shutdown.ShutdownReason is not NodeFailed)
-                await Task.WhenAny(store.Ask<Done>(AwaitPeers.Instance, PeersPatience), outOfTime);
-            return Done.Instance;
-        });
     }
 }

@@ -43,6 +43,9 @@ internal sealed record ClientConnected(
 
     /// <summary>Set if the node itself is the client.</summary>
     public NodeJob Job { get; init; }
+
+    /// <inheritdoc cref="ClientSession.IsEmbedder"/>
+    public bool IsEmbedder { get; init; }
 }
 
 /// <summary>A connection has closed because its client spoke HTTP. If this is lost, so is a warning.</summary>

@@ -32,6 +32,9 @@ internal interface IClientTransport
     /// <summary>Sends bytes, which must not change until <see cref="Sent"/>. One send at a time.</summary>
     void Send(ReadOnlyMemory<byte> bytes);
 
+    /// <summary>Tells the client that nothing more will be sent. No send may be in flight.</summary>
+    void EndOutput();
+
     /// <summary>True if the client is known to have ended its input. Called from any thread.</summary>
     bool IsClosedByClient();
 

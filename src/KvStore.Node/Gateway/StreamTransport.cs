@@ -108,6 +108,19 @@ internal sealed class StreamTransport(Stream input, Stream output, NetworkStream
     }
 
     /// <inheritdoc/>
+    public void EndOutput()
+    {
+        try
+        {
+            network?.Socket.Shutdown(SocketShutdown.Send);
+        }
+        catch (SocketException)
+        {
+            Tell(Disconnected.Instance);
+        }
+    }
+
+    /// <inheritdoc/>
     public bool IsClosedByClient() => network is ClientStream polled && polled.IsClosedByClient();
 
     /// <inheritdoc/>

@@ -87,6 +87,13 @@ public sealed class NodeEndpoints
         set => Volatile.Write(ref field, value);
     }
 
+    /// <summary>True while the gateway of a stopping node serves its connections until it has closed them.</summary>
+    internal bool IsClosing
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>True once the node, about to stop, gives the workers of job queues no more jobs.</summary>
     internal bool IsDraining
     {

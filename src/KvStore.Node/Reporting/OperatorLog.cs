@@ -83,10 +83,15 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
 
     public void UsersNotLoaded(string file, string why) => log.Warning("{0} was not loaded: {1}", file, why);
 
+    public void UsersApplied(string file) => log.Info("{0} has changed, and now applies on all nodes", file);
+
     public void UsersDiffer(string file, IEnumerable<string> names) => log.Warning(
         "the database keeps its own users, and these differ in {0}: {1}. Run ACL LOAD to replace them",
         file,
         Printable(string.Join(", ", names)));
+
+    public void DirectiveIgnored(string name) =>
+        log.Warning("CONFIG SET {0} has no effect here, because it only tunes Redis", name);
 
     public void Overridden(string setting, string value) => log.Info(
         "{0} is '{1}' for the whole cluster, set by CONFIG SET; 'CONFIG UNSET {0}' restores each node's own value",

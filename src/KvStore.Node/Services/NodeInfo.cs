@@ -39,6 +39,8 @@ internal sealed class NodeInfo(
 
     public bool Stopping => endpoints.IsStopping && !IsWarmingUp;
 
+    public bool Closing => endpoints.IsClosing && !IsWarmingUp;
+
     public bool Draining => endpoints.IsDraining && !IsWarmingUp;
 
     /// <summary>True while <see cref="JitWarmUp"/> executes commands on a replica of its own.</summary>
@@ -59,6 +61,8 @@ internal sealed class NodeInfo(
     public bool CanSendRdb => endpoints.SendRdb is not null;
 
     public IUsersFile? UsersFile { get; } = KvStore.Node.UsersFile.Of(settings);
+
+    public void OnDirectiveIgnored(string name) => operatorLog.DirectiveIgnored(name);
 
     public bool IsClusterMode { get; } = settings.Gateway is { IsClusterMode: true };
 

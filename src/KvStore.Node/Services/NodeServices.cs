@@ -11,7 +11,6 @@ using KvStore.Node.Shards;
 using KvStore.Scripting;
 using KvStore.Serving.Messaging;
 using KvStore.Serving.Pipeline;
-using KvStore.Serving.Users;
 using KvStore.Serving.Views;
 using KvStore.Serving.Views.Settings;
 using KvStore.Serving.Views.Statistics;
@@ -28,17 +27,18 @@ internal sealed class NodeServices : IDisposable
     private readonly Replica _replica;
     private readonly ClusterServices _cluster;
     private readonly NodeInfo _info;
+    private readonly NodeUsers _users;
     private readonly LinkDriver _links;
     private readonly LuaScripts _scripts;
     private readonly KeyspaceNotifier _notifier;
     private readonly SharedSettings _settings;
     private readonly StatusReporter _reporter;
     private readonly SentinelEvents _sentinel;
+    private readonly TopologyHints _hints;
     private readonly StoreDisk? _disk;
     private readonly bool _hadSavedGraphs;
     private long? _tickedAtMs;
     private SearchDriver? _search;
-    private InitialUsers? _initialUsers;
 
     public NodeServices(NodeEnvironment node, Shard shard, ClusterServices cluster, OperatorLog log, IActorRef store)
     {
@@ -55,7 +55,8 @@ internal sealed class NodeServices : IDisposable
         var keyEvents = new SharedKeyEvents(Links, _replica, alwaysPublishes: settings.Replica.PublishesAlone);
         shard.AttachEvents = keyEvents.Attach;
         _scripts = new LuaScripts(settings.Scripts, node.Time, node.Identity.ScriptSeed, log.Script);
-        var views = CreateViews(shard, log);
+        _users = new(settings, node.Identity, _replica, _info, log);
+        var views = CreateViews(shard);
         Commands = new CommandParts(settings.Gateway?.Commands ?? StoreCommands.Table, views, settings.FramedLimits())
         {
             Memory = node.Clients.Memory,
@@ -83,9 +84,10 @@ internal sealed class NodeServices : IDisposable
         if (settings.Gateway is { SentinelOffset: > 0 } gateway)
             (Commands.Sentinel.IsEnabled, Commands.Sentinel.MasterName) = (true, gateway.SentinelMaster);
         _sentinel = new(Commands.Sentinel, Messages.Subscriptions);
+        _hints = new(_replica, Messages.Subscriptions, _info);
         _ = new MonitorFeed(Commands.Executor, Messages.Subscriptions);
         _reporter = new(
-            settings, node.Endpoints, Commands, views, _replica, node.Clients, new(node, _replica, _info),
+            settings, node.Endpoints, Commands, views, _replica, node.Clients, new(node, _replica, _info, _users),
             cluster.Events, cluster.Healing, _info.Slowed = new(node.Clients, Commands.Ready));
         _info.AppendDoctor = _reporter.AppendDoctor;
         JitWarmUp.RunOnce(settings, _info, views);
@@ -118,7 +120,7 @@ internal sealed class NodeServices : IDisposable
     public void AfterMessage(object message)
     {
         Messages.Release();
-        _initialUsers?.AfterMessage();
+        _users.AfterMessage();
         var isUpgraded = _replica.Upgrades.Has(Capability.LongValues);
         if (isUpgraded != ReferenceEquals(Commands.Limits, _node.Settings.Limits))
             _node.Clients.Limits = Commands.Limits = isUpgraded ? _node.Settings.Limits : _node.Settings.FramedLimits();
@@ -140,6 +142,8 @@ internal sealed class NodeServices : IDisposable
         _notifier.Tick();
         Messages.Tick();
         _sentinel.Tick();
+        _hints.Tick();
+        Commands.Replicas.Tick();
         // Search also deletes the graphs of indexes that were dropped while the node was down.
         if (_replica.Definitions.Current.HasIndexes || _hadSavedGraphs)
             _ = Commands.Search!.Value;
@@ -179,16 +183,10 @@ internal sealed class NodeServices : IDisposable
         _scripts.Dispose();
     }
 
-    private CommandViews CreateViews(Shard shard, OperatorLog log)
+    private CommandViews CreateViews(Shard shard)
     {
         var (settings, endpoints) = (_node.Settings, _node.Endpoints);
-        var accounts = new UserAccounts(StoreCommands.Table, settings.Users, _replica.Definitions, _info)
-        {
-            LoginFailed = log.LoginFailed,
-            ProtectedDefault = settings.ProtectedDefault,
-        };
-        if (UsersFile.Of(settings) is { } file)
-            _initialUsers = new(file, accounts, _replica, log);
+        var accounts = _users.Accounts;
         _node.Clients.NeedsLogin = () => accounts.NeedsLogin;
         var data = new ReplicaViews(_replica, settings.Databases);
         return new CommandViews

@@ -14,6 +14,9 @@ namespace KvStore.Node.Services;
 /// </summary>
 internal static class RuntimeSettings
 {
+    /// <summary>The most that <c>kv.gateway.tcp-keepalive</c> allows.</summary>
+    private const int MaxKeepAliveSeconds = 3600;
+
     /// <summary>The settings of one node.</summary>
     public static IReadOnlyList<Setting> Of(
         NodeSettings settings,
@@ -23,6 +26,7 @@ internal static class RuntimeSettings
         Func<KeyspaceNotifier> notifier) =>
     [
         .. OfGateway(settings, endpoints, clients),
+        .. CertificateSettings.Of(settings),
         .. OfLog(settings.Durability, isDurable: settings.Replica.Durable),
         .. settings.Rdb.File.Length > 0 ? OfRdb(settings.Rdb, endpoints) : [],
         NotificationSetting.Of(() => notifier().Events, events => notifier().Events = events)
@@ -103,10 +107,18 @@ internal static class RuntimeSettings
             () => (long)clients.IdleTimeout.TotalSeconds,
             seconds => clients.IdleTimeout = TimeSpan.FromSeconds(seconds))
             .In("kv.gateway.idle-timeout", static seconds => seconds + "s"),
-        Setting.Fixed("tcp-keepalive", ((long)(settings.Gateway?.TcpKeepAlive.TotalSeconds ?? 0)).ToString()),
+        Setting.Number(
+            "tcp-keepalive",
+            0,
+            MaxKeepAliveSeconds,
+            () => clients.KeepAliveSeconds ?? (long)(settings.Gateway?.TcpKeepAlive.TotalSeconds ?? 0),
+            seconds => clients.KeepAliveSeconds = (int)seconds)
+            .In("kv.gateway.tcp-keepalive", static seconds => seconds + "s"),
+        Setting.Fixed("replica-announce-ip", settings.Gateway?.AdvertisedHost ?? ""),
+        Setting.Fixed("replica-announce-port", $"{settings.Gateway?.AdvertisedPort ?? 0}"),
         new("proto-max-bulk-len", () => clients.Limits.MaxValueBytes.ToString()),
         Setting.Fixed("client-query-buffer-limit", settings.Limits.MaxRequestBytes.ToString()),
-        Setting.Fixed("client-output-buffer-limit", OutputLimits(settings.Gateway ?? new GatewaySettings())),
+        OutputLimitSetting.Of(settings.Gateway ?? new GatewaySettings()),
     ];
 
     // CONFIG SET accepts any limit, as Redis does, but a node does not start with one below the minimum.
@@ -114,11 +126,6 @@ internal static class RuntimeSettings
         long.Parse(limit) is > 0 and < NodeSettings.LeastMemoryBytes ? $"{NodeSettings.LeastMemoryBytes}" : limit;
 
     private static string Quoted(string text) => $"\"{text}\"";
-
-    // Replies to ordinary clients are bounded by the turn, and there are no slaves.
-    private static string OutputLimits(GatewaySettings settings) =>
-        $"normal 0 0 0 slave 0 0 0 pubsub {settings.SubscriberBytes} {settings.SubscriberSoftBytes} "
-            + $"{(long)settings.SubscriberSoftTime.TotalSeconds}";
 
     // Redis's aof is the log; its rdb the snapshots, which are several files and have no name of their own.
     private static IEnumerable<Setting> OfLog(DurabilitySettings? log, bool isDurable) =>

@@ -1,3 +1,4 @@
+using KvStore.Commands.Sessions;
 using KvStore.Commands.Views.Health;
 using KvStore.Commands.Views.Settings;
 using KvStore.Core.Replication;
@@ -11,7 +12,7 @@ using KvStore.Serving.Views.Health;
 namespace KvStore.Node.Services;
 
 /// <summary>Collects <see cref="UpkeepFigures"/>, and writes <c>INFO doctor</c>. Used on the store's turn.</summary>
-internal sealed class UpkeepReporter(NodeEnvironment node, Replica replica, IServerInfo server)
+internal sealed class UpkeepReporter(NodeEnvironment node, Replica replica, IServerInfo server, NodeUsers users)
 {
     /// <summary>Files change rarely, and looking at them takes system calls.</summary>
     private const long FilesIntervalMs = 10_000;
@@ -63,12 +64,14 @@ internal sealed class UpkeepReporter(NodeEnvironment node, Replica replica, ISer
         info.Field("stored_voters", replica.Status.Registry.Floor.Voters);
         info.Field(CopyModes.Path, CopyModes.ChoiceOf(replica.CopyWait.Mode));
         info.Field("kv.replication-factor", settings.Group.ReplicationFactor);
+        info.Field("configured_default_user", node.Settings.Users.ContainsKey(User.Default) ? 1 : 0);
         foreach (var setting in defaults.Settings)
             info.Field(setting.Path!, setting.Value.Length > 0 ? setting.Value : "none");
         if (status.Data.Cold is { LimitBytes: > 0 } cold)
             info.Field("cold_values", cold.Summary);
         status = status with { Upkeep = status.Upkeep with { DamagedKeys = DamagedKeys() } };
-        ConcernFields.Write(info, Concerns.OfReadiness(status).Concat(Concerns.All(status)).Concat(OfDirectives()));
+        ConcernFields.Write(
+            info, [.. Concerns.OfReadiness(status), .. Concerns.All(status), .. users.Examine(), .. OfDirectives()]);
     }
 
     private IEnumerable<Concern> OfDirectives() => node.Settings.RedisDifferences.Select(static difference =>
@@ -106,6 +109,7 @@ internal sealed class UpkeepReporter(NodeEnvironment node, Replica replica, ISer
         [
             .. Certificates(GatewayTls.Section, node.Settings.Gateway?.Tls?.Certificates.Current.Ends),
             .. Certificates(CertificateEnds.PeerSection, node.Settings.PeerCertificateEnds?.Current),
+            .. Certificates(PeerClientCertificate.Section, node.Settings.PeerClient?.Ends?.Current),
         ],
     };
 

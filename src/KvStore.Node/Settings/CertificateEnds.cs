@@ -22,14 +22,20 @@ internal static class CertificateEnds
         return [.. chain.Select(static c => new DateTimeOffset(c.NotAfter.ToUniversalTime()))];
     }
 
+    /// <summary>The files of one certificate of TLS between nodes; null if there are none.</summary>
+    public static (string Certificate, string Key)? FilesOfPeers(Config config, string name) =>
+        config.GetBoolean("akka.remote.dot-netty.tcp.enable-ssl")
+        && config.GetString($"{PeerSection}.{name}.path") is { Length: > 0 } path
+            ? (path, config.GetString($"{PeerSection}.{name}.key-path") ?? "")
+            : null;
+
     /// <summary>Follows the files of TLS between nodes as the transport does; null if there are none.</summary>
-    public static FileValue<DateTimeOffset[]>? OfPeers(Config config)
+    public static FileValue<DateTimeOffset[]>? OfPeers(Config config, string name = "certificate")
     {
         string Text(string key) => config.GetString($"{PeerSection}.{key}") ?? "";
-        if (!config.GetBoolean("akka.remote.dot-netty.tcp.enable-ssl"))
+        if (FilesOfPeers(config, name) is not var (path, keyPath))
             return null;
-        var (path, keyPath) = (Text("certificate.path"), Text("certificate.key-path"));
-        var (password, roots) = (Text("certificate.password"), Text("trusted-certificates-path"));
+        var (password, roots) = (Text($"{name}.password"), Text("trusted-certificates-path"));
         // DotNetty keeps the certificate that it started with.
         string[] watched = config.GetString("kv.cluster.transport") == "dotnetty" ? [] : [path, keyPath, roots];
         try

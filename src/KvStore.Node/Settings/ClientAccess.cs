@@ -1,3 +1,4 @@
+using System.Text;
 using KvStore.Commands;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
@@ -41,6 +42,7 @@ public static class ClientAccess
         var settings = new NodeSettings
         {
             Users = ReadUsers(config),
+            DefaultSource = ReadDefaultSource(config),
             UsersFile = config.GetString(UsersFile.PathSetting) is { Length: > 0 } file ? file : null,
         };
         return Protect(config, gateway, settings);
@@ -89,14 +91,25 @@ public static class ClientAccess
         // Certificates that name users are no reason to leave the default one open: anybody could log in as it.
         var needsCertificate =
             gateway.Tls is { ClientCertificates: ClientCertificates.Required, Port: null, NamesUsers: false };
-        if (isLocal || needsPassword || needsCertificate || !IsProtected(config))
+        if (isLocal || needsCertificate || !IsProtected(config))
             return settings;
+        if (needsPassword)
+            return settings with { ProtectedDefault = open };
         if (open is null && UsersFile.Of(settings) is { } file && ReadDefault(file) is { IsOpen: false } closed)
             return settings with { ProtectedDefault = closed };
         throw new NodeSettingsException(
             $"{gateway.DescribeRemoteHost()}, which allows remote access without a password: set {Password} or "
                 + $"{PasswordFile}, or require client certificates (kv.gateway.tls, without user-by-common-name), or "
                 + "set kv.protected-mode = off.");
+    }
+
+    private static UserSource? ReadDefaultSource(Config config)
+    {
+        // In hexadecimal, because spaces count in a password.
+        if (ReadPassword(config) is { Length: > 0 } password)
+            return new([$"password {Convert.ToHexString(Encoding.UTF8.GetBytes(password))}"]);
+        var line = config.GetStringList(Users).FirstOrDefault(static line => UserSource.NameOf(line) == User.Default);
+        return line is null ? null : new([line]);
     }
 
     private static UserRules? ReadDefault(UsersFile file)

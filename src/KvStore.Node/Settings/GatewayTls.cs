@@ -1,5 +1,4 @@
 using System.Net.Security;
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
 namespace KvStore.Node;
@@ -35,10 +34,10 @@ public sealed record GatewayTls
 {
     internal const string Section = "kv.gateway.tls";
 
-    private GatewayTls(FileValue<GatewayCertificates> certificates) => Certificates = certificates;
+    private GatewayTls(GatewayCertificateFiles certificates) => Certificates = certificates;
 
     /// <summary>Whose certificate this node shows, and whose it takes; read again when a file has changed.</summary>
-    internal FileValue<GatewayCertificates> Certificates { get; }
+    internal GatewayCertificateFiles Certificates { get; }
 
     /// <summary>A port of its own, 0 for any; null where the gateway's port speaks TLS, and nothing else.</summary>
     public int? Port { get; init; }
@@ -76,14 +75,8 @@ public sealed record GatewayTls
                 $"{Section}.client-certificates needs {Section}.trusted-certificates-path: otherwise any publicly "
                     + "issued certificate would be accepted.");
         }
-        var (keyPath, password) = (Text(config, "key-path"), Text(config, "password"));
-        string[] files = [path, keyPath, trusted];
-        GatewayCertificates Load() => GatewayCertificates.Of(
-            Use("certificate-path", path, () => CertificateLoader.Load(path, keyPath, password)),
-            trusted.Length == 0
-                ? []
-                : Use("trusted-certificates-path", trusted, () => CertificateLoader.LoadTrusted(trusted)));
-        return new GatewayTls(new FileValue<GatewayCertificates>([.. files.Where(static f => f.Length > 0)], Load))
+        var paths = new CertificatePaths(path, Text(config, "key-path"), trusted);
+        return new GatewayTls(new GatewayCertificateFiles(paths, Text(config, "password")))
         {
             Port = port.Length == 0 ? null : int.TryParse(port, out var number) && number is >= 0 and <= 65535
                 ? number
@@ -94,17 +87,4 @@ public sealed record GatewayTls
     }
 
     private static string Text(Config config, string key) => config.GetString($"{Section}.{key}") ?? "";
-
-    private static X509Certificate2Collection Use(string key, string path, Func<X509Certificate2Collection> load)
-    {
-        try
-        {
-            return load();
-        }
-        catch (Exception e)
-            when (e is CryptographicException or IOException or UnauthorizedAccessException or ArgumentException)
-        {
-            throw new NodeSettingsException($"{Section}.{key}: '{path}' can't be used: {e.Message}", e);
-        }
-    }
 }

@@ -30,6 +30,9 @@ public sealed record NodeSettings
     /// <summary>When the certificates of TLS between nodes expire; null without their files.</summary>
     internal FileValue<DateTimeOffset[]>? PeerCertificateEnds { get; init; }
 
+    /// <summary>The separate certificate that the node shows when it connects to a peer; null without one.</summary>
+    internal PeerClientCertificate? PeerClient { get; init; }
+
     /// <summary>What one request may cost; <c>kv.limits</c>.</summary>
     public RequestLimits Limits { get; init; } = RequestLimits.Default.WithValueBytes(WriteLimits.DefaultValueBytes);
 
@@ -39,10 +42,13 @@ public sealed record NodeSettings
     /// <summary>The users that the configuration sets, by name; <c>kv.clients</c>.</summary>
     public IReadOnlyDictionary<string, UserRules> Users { get; init; } = ConfiguredUsers.None;
 
-    /// <summary>A new database's users, and the file of ACL SAVE; <c>kv.clients.acl-file</c>, null for none.</summary>
+    /// <summary>The lines that set the default user among <see cref="Users"/>; null if unknown.</summary>
+    internal UserSource? DefaultSource { get; init; }
+
+    /// <summary>The file of users, also for ACL LOAD and SAVE; <c>kv.clients.acl-file</c>, null for none.</summary>
     public string? UsersFile { get; init; }
 
-    /// <summary>The ACL file's default user, if protected mode relies on it; otherwise null.</summary>
+    /// <summary>The configured or the ACL file's default user, if protected mode relies on it; else null.</summary>
     internal UserRules? ProtectedDefault { get; init; }
 
     /// <summary>The schedule of backups, which the host carries out.</summary>

@@ -40,6 +40,7 @@ internal static class NodeSettingsReader
             SetAsideFolder = durability is null ? ReadSetAsideFolder(config) : null,
             Gateway = gateway,
             PeerCertificateEnds = CertificateEnds.OfPeers(config),
+            PeerClient = PeerClientCertificate.Read(config),
             IsProtected = ClientAccess.IsProtected(config),
             Backup = BackupSettings.From(config),
             Archive = ArchiveSettings.From(config),

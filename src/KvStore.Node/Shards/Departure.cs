@@ -10,11 +10,13 @@ namespace KvStore.Node.Shards;
 /// </summary>
 internal sealed class Departure(Replica replica)
 {
-    /// <summary>Time for this node's heartbeat to tell the nodes of other groups to open no new link to it.</summary>
+    /// <summary>Time for heartbeats or sentinels to tell others to open no new connection to this node.</summary>
     public const long NoticeMs = 500;
 
     private readonly List<IActorRef> _waiting = [];
     private long? _askedMs;
+    private IActorRef? _gateway;
+    private long? _lastLedMs;
 
     /// <summary>Whether other nodes may still send commands to this node.</summary>
     public Func<bool> HasCallers { get; set; } = static () => false;
@@ -27,9 +29,17 @@ internal sealed class Departure(Replica replica)
         Observe();
     }
 
-    /// <summary>Answers once they have. Called with the store's timer, behind a flush.</summary>
+    /// <summary>Answers an <see cref="Clients.AwaitSuccessor"/> once the clients know the leader.</summary>
+    public void AwaitSuccessor(IActorRef sender)
+    {
+        _gateway = sender;
+        ObserveHandover();
+    }
+
+    /// <summary>Answers those whose wait is over. Called with the store's timer, after a flush.</summary>
     public void Observe()
     {
+        ObserveHandover();
         if (_waiting.Count == 0 || !replica.HasDelivered(replica.Status.LastNumber)
             || !replica.Leadership.HasHandedOver || HasCallers()
             || (replica.Groups.IsActive && replica.ElapsedMs - _askedMs < NoticeMs))
@@ -37,5 +47,17 @@ internal sealed class Departure(Replica replica)
         foreach (var asker in _waiting)
             asker.Tell(Done.Instance);
         _waiting.Clear();
+    }
+
+    private void ObserveHandover()
+    {
+        if (_gateway is null)
+            return;
+        if (!replica.Leadership.HasHandedOver)
+            _lastLedMs = replica.ElapsedMs;
+        if (replica.ElapsedMs - _lastLedMs < NoticeMs)
+            return;
+        _gateway.Tell(Done.Instance);
+        _gateway = null;
     }
 }

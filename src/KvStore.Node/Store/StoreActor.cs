@@ -147,7 +147,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
             case Tick:
                 OnTick();
                 break;
-            case ILogEvent or HedgeDue or AwaitPeers:
+            case ILogEvent or HedgeDue or AwaitPeers or AwaitSuccessor:
                 OnShardEvent(message);
                 break;
             case IClientEvent ofClient:
@@ -210,6 +210,8 @@ public sealed class StoreActor : UntypedActor, IWithTimers
             _shard.Log.Receive(ofLog);
         else if (message is HedgeDue)
             _shard.OnHedgeDue();
+        else if (message is AwaitSuccessor)
+            _shard.Departure.AwaitSuccessor(Sender);
         else
             _shard.Departure.Await(Sender);
         _batches.OnReplicaInput();

@@ -117,8 +117,8 @@ public sealed partial class CommandDispatcher
             if (Redirection.TryAvoidThisNode(ref context))
                 return;
         }
-        if (WorkerDrain.LeavesUnanswered(verdict.Error!, in context))
-            context.Session.Replies = ReplyMode.Off;
+        if (verdict.Error == Errors.Stopping && WorkerDrain.ClosesInstead(in context))
+            (context.Session.Replies, context.Session.Closing) = (ReplyMode.Off, true);
         Refuse(ref context, PipelineErrors.Guard(verdict.Error!, batch, in context), verdict.Role);
     }
 

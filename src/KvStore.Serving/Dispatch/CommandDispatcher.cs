@@ -272,7 +272,7 @@ public sealed partial class CommandDispatcher
     private NodeState ReadState(CommandBatch batch, ClientSession session)
     {
         var hasStarted = session.Command.IsResumed || session.Remote is { IsClosed: false };
-        var state = _authorization.ReadState(hasStarted) with { IsAtLeader = _admission.IsAtLeader(session) };
+        var state = _authorization.ReadState(hasStarted, session) with { IsAtLeader = _admission.IsAtLeader(session) };
         return batch.HasLargeBuffer ? state with { TakesAll = false } : state;
     }
 

@@ -3,6 +3,7 @@ using KvStore.Commands.Sessions;
 using KvStore.Core.Flow;
 using KvStore.Core.Storage;
 using KvStore.Serving.Pipeline;
+using KvStore.Serving.Sessions;
 using KvStore.Serving.Views;
 
 namespace KvStore.Serving.Dispatch;
@@ -32,13 +33,25 @@ internal static class WorkerDrain
     }
 
     /// <summary>
-    /// True if a refused command, and all after it, must get no reply. ioredis resends unanswered commands when it has
-    /// reconnected, but passes LOADING on, and BullMQ then runs the job again that its script was to complete.
-    /// KvStore.Client needs the error to know that it may resend, and is told apart by RESP3.
+    /// True if a stopping node closes the connection instead of refusing a command. Libraries send an unanswered
+    /// command to another node, but pass LOADING on to the application.
     /// </summary>
-    public static bool LeavesUnanswered(string error, ref readonly CommandContext context)
+    public static bool ClosesInstead(ref readonly CommandContext context)
     {
-        if (error != Errors.Stopping || !context.Spec.ExecutesOthers || context.Session.RespVersion == 3)
+        var (session, server) = (context.Session, context.Server);
+        // Commands after this one have been sent to other nodes, and must not be repeated.
+        if (session.Routes is { HasReplies: true })
+            return false;
+        if (StopNotices.For(session, server.IsClusterMode) == StopNotice.Refusal)
+            return false;
+        return server.Closing || IsScriptOnQueue(in context);
+    }
+
+    // A node that is being removed keeps its port open, and answers other commands with the cause. But after LOADING,
+    // BullMQ runs the job again that its script was to complete.
+    private static bool IsScriptOnQueue(ref readonly CommandContext context)
+    {
+        if (!context.Spec.ExecutesOthers)
             return false;
         var declared = KeyPositions.Counted(context.Arguments, index: 2);
         foreach (var i in new CommandKeys(KeyPositions.NoKey, declared, context.Count))

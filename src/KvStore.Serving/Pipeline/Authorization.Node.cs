@@ -15,10 +15,11 @@ internal sealed partial class Authorization
 
     /// <summary>Reads the node's state for a run of a batch.</summary>
     /// <param name="hasStarted">True for a command that has already started: a stopping node lets it finish.</param>
-    public NodeState ReadState(bool hasStarted)
+    /// <param name="session">The batch's connection, which a stopping node may serve until it closes it.</param>
+    public NodeState ReadState(bool hasStarted, ClientSession? session = null)
     {
         var server = views.Server;
-        if (server.Stopping && !hasStarted)
+        if (server.Stopping && !hasStarted && !IsServedUntilClosed(session))
             return new(Errors.Stopping, server.WriteRefusal);
         if (!server.Loading)
             return new(null, server.WriteRefusal);
@@ -31,6 +32,13 @@ internal sealed partial class Authorization
         if (views.Server.WriteRefusal is { } refusal)
             return refusal;
         return minimum.IsMissed ? ReplicaMinimum.Refusal : null;
+    }
+
+    private bool IsServedUntilClosed(ClientSession? session)
+    {
+        if (session is not { Remote: null } || !views.Server.Closing)
+            return false;
+        return StopNotices.For(session, views.Server.IsClusterMode) == StopNotice.Close;
     }
 
     private bool LacksReplicas(CommandSpec spec, ClientSession session) => minimum.IsMissed && Writes(spec, session);

@@ -73,6 +73,7 @@ public sealed class CommandParts
             Statistics.Counters, FollowerReads);
         BatchLimits = new(this);
         Sentinel = new(views.Replica);
+        Replicas = new(views.Replica, Sentinel);
         LongScripts = new(views.Replica);
         Settings = new(
         [
@@ -131,6 +132,9 @@ public sealed class CommandParts
 
     /// <summary>The group as Sentinel clients see it.</summary>
     public SentinelView Sentinel { get; }
+
+    /// <summary>The peers as INFO and ROLE list them.</summary>
+    public ReplicaList Replicas { get; }
 
     /// <summary>The scripts for which clients get BUSY.</summary>
     public LongScripts LongScripts { get; }

@@ -23,7 +23,7 @@ internal sealed class MoveWaits
         _keys = scopes.Reporting((database, key) => _hasHeldKey |= _held.Holds(database, key));
     }
 
-    private MoveHold? Current => _held.Current is { } hold && !_server.Stopping ? hold : null;
+    private MoveHold? Current => _held.Current is { } hold && !_server.Closed ? hold : null;
 
     /// <summary>Whether a command must wait. One that has begun, or was forwarded to this node, goes on.</summary>
     public bool Holds(CommandSpec spec, RequestArguments arguments, ClientSession session)

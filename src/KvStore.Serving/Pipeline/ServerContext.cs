@@ -75,6 +75,8 @@ internal static class ServerContext
 
         public SentinelView Sentinel => context.Parts.Sentinel;
 
+        public ReplicaList Replicas => context.Parts.Replicas;
+
         public CommandExecutor Executor => context.Parts.Executor;
 
         public CallStatistics Statistics => context.Parts.Statistics;

@@ -88,6 +88,9 @@ public sealed partial class ClientSession : ICommandClient
     /// <summary>Set if the node itself is the client.</summary>
     public NodeJob Job { get; init; }
 
+    /// <summary>True if the client is the program that embeds the node.</summary>
+    public bool IsEmbedder { get; init; }
+
     /// <summary>Set by SYNC: the connection sends an RDB file before it closes.</summary>
     public bool AwaitsRdb { get; internal set; }
 
@@ -99,6 +102,11 @@ public sealed partial class ClientSession : ICommandClient
 
     /// <summary>The library's version.</summary>
     public string LibraryVersion { get; internal set; } = "";
+
+    internal bool IsStackExchangeRedis => LibraryName.StartsWith("SE.Redis", StringComparison.Ordinal);
+
+    /// <summary>True once it has sent PING. Only <see cref="StopNotices"/> reads it.</summary>
+    internal bool HasPinged { get; set; }
 
     /// <summary>Set by <c>CLIENT CAPA redirect</c>. Only filters read it, because a node forwards commands.</summary>
     internal bool FollowsRedirects { get; set; }
@@ -185,6 +193,9 @@ public sealed partial class ClientSession : ICommandClient
 
     /// <summary>The bytes that its open transaction is charged.</summary>
     public long QueuedBytes => Transaction?.Bytes ?? 0;
+
+    /// <summary>True from WATCH or MULTI to the end of the transaction.</summary>
+    public bool IsInTransaction => Transaction is not null || Watch is not null;
 
     /// <summary>The commands that it has sent since MULTI; null outside of a transaction.</summary>
     internal Transaction? Transaction { get; set; }

@@ -11,9 +11,10 @@ namespace KvStore.Serving.Users;
 
 /// <summary>
 /// The users of this node: those of its configuration, and those that ACL SETUSER has made on any node. Where both have
-/// one of a name, the configuration counts, so that who is locked out gets in again by it. Used on the store's turn.
+/// one of a name, the configuration counts, so that who is locked out gets in again by it. The exception is
+/// <see cref="ConfiguredDefault"/>. Used on the store's turn.
 /// </summary>
-public sealed class UserAccounts : IUsers
+public sealed partial class UserAccounts : IUsers
 {
     private const string OpenRules = "on nopass ~* &* +@all";
 
@@ -51,6 +52,7 @@ public sealed class UserAccounts : IUsers
         ArgumentNullException.ThrowIfNull(store);
         (_table, _configured, _store, _server) = (table, configured, store, server);
         _check = new AccessCheck(table);
+        _default = new(store, configured.TryGetValue(User.Default, out var own) ? new([own.ToString()]) : null);
         foreach (var (name, rules) in configured)
             _users[name] = new User(name, rules);
         store.Changed += () => Presume(_presumed);
@@ -102,7 +104,8 @@ public sealed class UserAccounts : IUsers
     public User? Find(string name) => _users.GetValueOrDefault(name);
 
     /// <inheritdoc/>
-    public bool IsConfigured(string name) => _configured.ContainsKey(name);
+    public bool IsConfigured(string name) =>
+        _configured.ContainsKey(name) && !(IsDefaultReplaced && name == User.Default);
 
     /// <inheritdoc/>
     public void Admit(ClientSession session)
@@ -124,11 +127,9 @@ public sealed class UserAccounts : IUsers
     public string? Put(string name, UserRules rules)
     {
         ArgumentNullException.ThrowIfNull(rules);
-        if (IsConfigured(name))
+        if (name != User.Default && IsConfigured(name))
             return SetInConfiguration(name);
-        if (name == User.Default && rules.IsOpen && ProtectedDefault is not null)
-            return "ERR the default user must need a login while other machines can connect (kv.protected-mode)";
-        if (_store.PutUsers([(name, rules.ToString())]) is { } refusal)
+        if ((name == User.Default ? PutDefault(rules) : _store.PutUsers((name, rules.ToString()))) is { } refusal)
             return refusal;
         // The store's text made it without what is known of its passwords.
         _users[name].Change(rules);
@@ -242,12 +243,14 @@ public sealed class UserAccounts : IUsers
 
     private void Refresh()
     {
+        ChooseDefault();
         var stored = _store.Current.Users.Concat(_presumed)
-            .Where(u => !_configured.ContainsKey(u.Name))
+            .Where(u => !IsConfigured(u.Name))
             .ToDictionary(static u => u.Name, static u => u.Rules, StringComparer.Ordinal);
         if (!_configured.ContainsKey(User.Default))
             stored.TryAdd(User.Default, OpenRules);
-        if (ProtectedDefault is not null && RuleBuilder.Read(_table, stored[User.Default], []).IsOpen)
+        if (ProtectedDefault is not null && stored.TryGetValue(User.Default, out var rules)
+            && RuleBuilder.Read(_table, rules, []).IsOpen)
             stored[User.Default] = ProtectedDefault.ToString();
         foreach (var gone in _users.Values.ToList())
         {

@@ -19,13 +19,18 @@ public interface IServerInfo
     bool Loading { get; }
 
     /// <summary>
-    /// True once the node was told to stop: it executes nothing more, and sends its clients to the other nodes. Asked
-    /// once for each batch.
+    /// True once the node was told to stop: it sends its clients to the other nodes. Asked once for each batch.
     /// </summary>
     bool Stopping => false;
 
+    /// <summary>True in the first part of <see cref="Stopping"/>, which still serves open connections.</summary>
+    bool Closing => false;
+
+    /// <summary>True in the rest of <see cref="Stopping"/>, in which the node executes nothing more.</summary>
+    bool Closed => Stopping && !Closing;
+
     /// <summary>
-    /// True from shortly before <see cref="Stopping"/>, if workers are connected: blocking commands take nothing more.
+    /// True from shortly before <see cref="Stopping"/>, if clients need time: blocking commands take nothing more.
     /// </summary>
     bool Draining => false;
 
@@ -55,6 +60,11 @@ public interface IServerInfo
 
     /// <summary>The file of ACL SAVE and ACL LOAD; null for none.</summary>
     IUsersFile? UsersFile => null;
+
+    /// <summary>Tells the operator that CONFIG SET has accepted a directive that has no effect.</summary>
+    void OnDirectiveIgnored(string name)
+    {
+    }
 
     /// <summary>The version of this program.</summary>
     string Version { get; }

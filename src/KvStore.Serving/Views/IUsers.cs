@@ -1,4 +1,5 @@
 using KvStore.Commands.Sessions;
+using KvStore.Commands.Users;
 using KvStore.Protocol.Resp;
 using KvStore.Serving.Sessions;
 
@@ -35,7 +36,7 @@ public interface IUsers
     /// <summary>The user of this name; null where there is none.</summary>
     User? Find(string name);
 
-    /// <summary>Whether this node's configuration sets the user of this name, so that no command changes it.</summary>
+    /// <summary>Whether this node's configuration sets the user of this name, and that is in force.</summary>
     bool IsConfigured(string name);
 
     /// <summary>
@@ -58,6 +59,17 @@ public interface IUsers
     /// user where it was not: without it anybody would get in. Answers why none is changed, or null.
     /// </summary>
     string? Replace(IReadOnlyDictionary<string, UserRules> loaded, ClientSession asker);
+
+    /// <summary>Records that ACL LOAD or ACL SAVE has made the users and the ACL file equal.</summary>
+    void OnFileInForce(UserSource file)
+    {
+    }
+
+    /// <summary>
+    /// The configured default user, if a command has replaced it and this is its password; otherwise null. The program
+    /// that embeds the node knows no other password.
+    /// </summary>
+    User? FindEmbedder(ReadOnlySpan<byte> password) => null;
 
     /// <summary>How often users were refused something of a kind, since the start.</summary>
     long CountRefusals(RefusalKind kind);

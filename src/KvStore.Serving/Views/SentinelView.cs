@@ -27,9 +27,9 @@ public sealed class SentinelView(Replica replica)
         if (_lastMaster is not { } last)
             return new(Master: null, nodes, votes);
         var master = nodes.FirstOrDefault(node => node.Address == last.Address) ?? last with { IsAlive = false };
+        var group = new SentinelGroup(master, nodes, votes);
         // A master that is in a minority with this node has probably been replaced.
-        var isMinority = !new Voters(votes.Voters).MeetsEveryMajority(votes.Heard);
-        return new(master.IsAlive && isMinority ? null : master, nodes, votes);
+        return master.IsAlive && group.IsMinority ? new(Master: null, nodes, votes) : group;
     }
 }
 
@@ -40,4 +40,7 @@ public sealed class SentinelView(Replica replica)
 internal sealed record SentinelGroup(TopologyNode? Master, IReadOnlyList<TopologyNode> Nodes, MajorityView Votes)
 {
     public IReadOnlyList<TopologyNode> Replicas { get; } = [.. Nodes.Where(node => node.Address != Master?.Address)];
+
+    /// <summary>True if the voters that this node does not hear could be a majority.</summary>
+    public bool IsMinority => !new Voters(Votes.Voters).MeetsEveryMajority(Votes.Heard);
 }

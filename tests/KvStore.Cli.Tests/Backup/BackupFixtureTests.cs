@@ -136,6 +136,17 @@ public sealed class BackupFixtureTests : IDisposable
     }
 
     [Fact]
+    public async Task A_backup_does_not_replace_a_default_user_of_the_configuration()
+    {
+        _node.HasConfiguredDefault = true;
+
+        await RunAsync("restore", PathOf(5), "--users");
+
+        _kv.Error.ShouldContain("warning: user default was not restored");
+        _node.Replica.Definitions.Current.Users.Select(static user => user.Name).ShouldBe(["ann"]);
+    }
+
+    [Fact]
     public async Task An_index_that_the_node_refuses_is_named_and_the_keys_are_restored()
     {
         (await RunAsync("backup", "--check", PathOf(7))).ShouldEndWith("indexes and aliases: 2");

@@ -54,11 +54,11 @@ public sealed class WorkerDrainTests : IDisposable
     }
 
     [Fact]
-    public void A_stopping_node_refuses_a_script_on_a_queue_in_RESP3()
+    public void A_stopping_node_refuses_a_script_of_its_own_client_on_a_queue()
     {
         _cluster.Ask(2, "RPUSH q a");
         _cluster[1].ServerInfo.Stopping = true;
 
-        _cluster.Ask(1, "HELLO 3", $"{Pop} q").ShouldContain("LOADING ");
+        _cluster.Ask(1, "HELLO 3", "PING", $"{Pop} q").ShouldContain("LOADING ");
     }
 }

@@ -87,6 +87,28 @@ public sealed class SentinelTests : RoundSpec
     }
 
     [Fact]
+    public void FAILOVER_moves_the_leader_to_a_node_that_serves()
+    {
+        Nodes.Net.Crash(Nodes["n2"].Replica);
+        Pass(2_000);
+
+        Sentinel("n1").Lines("SENTINEL FAILOVER shop").ShouldBe("OK");
+        Pass(1_000);
+
+        Sentinel("n1").Lines(Address).ShouldBe("n3 6100");
+        Sentinel("n1").Lines("SENTINEL FAILOVER other").ShouldEndWith("No such master with that name");
+    }
+
+    [Fact]
+    public void FAILOVER_is_refused_where_the_leader_is_already_lost()
+    {
+        Isolate("n3");
+        Pass(3_000);
+
+        Sentinel("n3").Lines("SENTINEL FAILOVER shop").ShouldContain("INPROG");
+    }
+
+    [Fact]
     public void A_node_that_loads_answers_as_a_sentinel()
     {
         var sentinel = Sentinel("n3");

@@ -85,7 +85,7 @@ public sealed class RollingRestartTests
         }
     }
 
-    // StackExchange.Redis leaves it to its caller to ask again.
+    // StackExchange.Redis leaves it to its caller to ask again after a lost connection.
     private static async Task RepeatAsync(Func<Task> writeAsync)
     {
         while (true)
@@ -94,10 +94,6 @@ public sealed class RollingRestartTests
             {
                 await writeAsync();
                 return;
-            }
-            catch (RedisServerException error) when (error.Message.StartsWith("LOADING", StringComparison.Ordinal))
-            {
-                // The node stops, and closes the connection soon.
             }
             catch (Exception error) when (error is RedisConnectionException or RedisTimeoutException)
             {

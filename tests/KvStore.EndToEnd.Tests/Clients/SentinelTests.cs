@@ -7,7 +7,7 @@ using StackExchange.Redis;
 
 namespace KvStore.EndToEnd.Tests.Clients;
 
-/// <summary>StackExchange.Redis with a service name. tests/clients/sentinel has the other clients.</summary>
+/// <summary>StackExchange.Redis with a service name. `tests/chaos/run signals` has the other clients.</summary>
 [Trait("Category", "Slow")]
 public sealed class SentinelTests
 {

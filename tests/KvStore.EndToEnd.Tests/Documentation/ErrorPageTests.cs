@@ -26,6 +26,7 @@ public sealed partial class ErrorPageTests
             NotApplied + ", on another sentinel"),
         ("INDEXING", "A query's time ran out while its [index](../guide/search.md) was being built or catching up.",
             NotApplied + ", later or on another node"),
+        ("INPROG", "`SENTINEL FAILOVER` found the leader already changing.", NotApplied + ", later"),
         ("INVALIDOBJ", "The string is a corrupt HyperLogLog.", Permanent),
         ("IOERR", "A [cold value](../guide/cold-values.md#damage) can't be read from this node's disk, and no peer has "
             + "supplied it. The message names the key.", NotApplied + ", on another node"),
@@ -40,6 +41,7 @@ public sealed partial class ErrorPageTests
             NotApplied + ", on that node"),
         ("NOAUTH", "The connection has not authenticated.", NotApplied + ", after AUTH or HELLO"),
         ("NOFILE", "KVHISTORY READ named a file that the node has pruned or never had.", Permanent),
+        ("NOGOODSLAVE", "`SENTINEL FAILOVER` found no other node that can lead.", NotApplied + ", later"),
         ("NOGROUP", "The stream or its consumer group does not exist.", Permanent),
         ("NOHISTORY", "KVWATCH: the log lacks some changes after the cursor.", "Yes, with cursor 0"),
         ("NOLEADER", "At level `leader`, no leader was ready for the command in time. The command did not run.",

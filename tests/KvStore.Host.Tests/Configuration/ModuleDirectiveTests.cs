@@ -66,7 +66,7 @@ public sealed class ModuleDirectiveTests : IDisposable
     [InlineData("lfu-log-factor 5\nlfu-log-factor 10", false)]
     [InlineData("locale-collate de_DE.UTF-8", true)]
     [InlineData("locale-collate \"\"", false)]
-    [InlineData("slave-announce-ip 192.0.2.1", true)]
+    [InlineData("slave-priority 0", true)]
     [InlineData("acl-pubsub-default allchannels", true)]
     [InlineData("maxmemory-policy allkeys-lrm", true)]
     [InlineData("search-default-dialect 2", true)]

@@ -4,6 +4,7 @@ using KvStore.Hocon;
 using KvStore.Host.Configuration;
 using KvStore.Host.RedisConf;
 using KvStore.Node;
+using KvStore.Serving.Views.Settings;
 
 namespace KvStore.Host.Tests.Configuration;
 
@@ -238,7 +239,7 @@ public sealed class RedisConfTests : IDisposable
     [Fact]
     public void None_of_our_flags_is_taken_for_one_of_Redis() =>
         Commands.Create().Subcommands.SelectMany(static command => command.Options)
-            .ShouldAllBe(static option => !DirectiveNames.IsKnown(option.Name.TrimStart('-')));
+            .ShouldAllBe(static option => !RedisDirectives.IsKnown(option.Name.TrimStart('-')));
 
     [Theory]
     [InlineData("{}")]

@@ -1,9 +1,8 @@
-using System.Net.Sockets;
-using System.Text;
+using static KvStore.Hosting.Tests.Access.Wire;
 
 namespace KvStore.Hosting.Tests.Access;
 
-/// <summary>The ACL file gives a new database its users, and never changes those of an existing one.</summary>
+/// <summary>The ACL file gives a new database its users, and applies again when it has changed.</summary>
 public sealed class InitialUsersTests : IDisposable
 {
     private const string Users = "# users\r\nuser default off\r\nuser shop on >secret ~* +@all\r\n";
@@ -20,18 +19,62 @@ public sealed class InitialUsersTests : IDisposable
     }
 
     [Fact]
-    public async Task A_new_database_stores_the_users_and_keeps_them_when_the_file_changes()
+    public async Task A_new_database_stores_the_users_and_a_changed_file_applies_before_the_first_login()
     {
         await File.WriteAllTextAsync(AclFile, Users);
         await using (var first = await StartAsync())
             (await SendAsync(first, "SET x 1", "AUTH shop secret", "SET x 1")).ShouldBe("-NOAUTH +OK +OK");
-        await File.AppendAllTextAsync(AclFile, "user eve on nopass");
+        await File.WriteAllTextAsync(AclFile, "user shop on >new ~* +@all\nuser eve on nopass");
 
         await using var node = await StartAsync();
 
-        await Eventually.Holds(() => _log.Has("users.acl': eve. Run ACL LOAD"));
-        (await SendAsync(node, "PING", "AUTH eve x", "AUTH shop secret", "ACL LOAD", "AUTH eve x"))
-            .ShouldBe("-NOAUTH -WRONGPASS +OK +OK +OK");
+        (await SendAsync(node, "PING", "AUTH shop secret", "AUTH shop new", "AUTH eve x"))
+            .ShouldBe("-NOAUTH -WRONGPASS +OK +OK");
+    }
+
+    [Theory]
+    [InlineData("ACL LOAD")]
+    [InlineData("ACL SAVE")]
+    public async Task A_file_that_was_loaded_or_saved_does_not_undo_a_later_command(string command)
+    {
+        await File.WriteAllTextAsync(AclFile, "user shop on >first");
+        await using (var first = await StartAsync())
+        {
+            await File.WriteAllTextAsync(AclFile, "user shop on >second");
+            (await AskDoctorAsync(first)).ShouldStartWith("problem: kv.clients.acl-file");
+            await AwaitDoctorAsync(first, "problem", "is not in force for these users: shop");
+            (await SendAsync(first, command)).ShouldBe("+OK");
+            (await AskDoctorAsync(first)).ShouldBe("");
+            (await SendAsync(first, "ACL SETUSER shop resetpass >third")).ShouldBe("+OK");
+        }
+        await File.AppendAllTextAsync(AclFile, "\n# A comment is no change.\n");
+
+        await using var node = await StartAsync();
+
+        await AwaitDoctorAsync(node, "advice", "users.acl': shop");
+        (await SendAsync(node, "AUTH shop third")).ShouldBe("+OK");
+    }
+
+    // Under protocol 19, a node stores exactly what release 0.7.0 does.
+    [Fact]
+    public async Task After_an_upgrade_the_file_replaces_only_the_users_that_no_command_has_changed()
+    {
+        const string older = "kv.cluster.protocol-limit = 19";
+        await File.WriteAllTextAsync(AclFile, "user shop on >old\nuser blog on >old\nuser gone on nopass");
+        await using (var first = await StartAsync(older))
+        {
+            (await SendAsync(first, "ACL SETUSER blog resetpass >set", "ACL SETUSER own on nopass"))
+                .ShouldBe("+OK +OK");
+        }
+        await File.WriteAllTextAsync(AclFile, "user shop on >new\nuser blog on >old");
+        await using var node = await StartAsync(older);
+        await AwaitDoctorAsync(node, "problem", "for these users: blog, gone, shop");
+
+        (await SendAsync(node, "CONFIG SET protocol-limit 0")).ShouldBe("+OK");
+
+        await AwaitDoctorAsync(node, "problem", "for these users: blog");
+        (await SendAsync(node, "AUTH shop new", "AUTH blog set", "AUTH own x", "AUTH gone x"))
+            .ShouldBe("+OK +OK +OK -WRONGPASS");
     }
 
     [Fact]
@@ -74,21 +117,12 @@ public sealed class InitialUsersTests : IDisposable
         (await SendAsync(node, "PING")).ShouldBe("-NOAUTH");
     }
 
-    // Returns the first word of each line of the replies.
-    private static async Task<string> SendAsync(KvNode node, params string[] commands)
-    {
-        using var client = new TcpClient();
-        await client.ConnectAsync(node.Gateway);
-        using var reader = new StreamReader(client.GetStream());
-        var words = new List<string?>();
-        foreach (var command in commands)
-        {
-            await reader.BaseStream.WriteAsync(Encoding.UTF8.GetBytes(command + "\r\n"));
-            words.Add((await reader.ReadLineAsync())?.Split(' ')[0]);
-        }
-        return string.Join(' ', words);
-    }
+    private Task<KvNode> StartAsync() => StartAsync("");
 
-    private Task<KvNode> StartAsync() => KvNode.StartAsync(
-        new() { DataFolder = _folder.FullName, LoggerFactory = _log, Hocon = $"kv.clients.acl-file = \"{AclFile}\"" });
+    private Task<KvNode> StartAsync(string hocon) => KvNode.StartAsync(new()
+    {
+        DataFolder = _folder.FullName,
+        LoggerFactory = _log,
+        Hocon = $"kv.clients.acl-file = \"{AclFile}\"\n{hocon}",
+    });
 }

@@ -115,7 +115,8 @@ public sealed class ClientCommandTests : NodeSpec
             $"appendfsync\neverysec\nappendonly\nno\nbind\n127.0.0.1\nmaxmemory\n8388608\nmaxmemory-clients\n0\n"
             + $"maxmemory-policy\nnoeviction\nmaxmemory-samples\n5\nport\n{port}\nproto-max-bulk-len\n1048576\n\n");
         (await fixture.TalkAsync($"CONFIG SET port {port} appendonly no save ''\nCONFIG SET port 1\n")).ShouldBe(
-            "OK\nERR CONFIG SET failed (possibly related to argument 'port') - can't set immutable config\n");
+            "OK\nERR CONFIG SET failed (possibly related to argument 'port') - can't set immutable config; "
+            + "set kv.gateway.port in the configuration and restart the node\n");
     }
 
     [Fact]

@@ -112,21 +112,6 @@ public sealed partial class ConnectionActorTests : NodeSpec
     }
 
     [Fact]
-    public async Task A_draining_connection_answers_its_client_until_that_is_quiet()
-    {
-        _connection.Tell(Drain.Instance);
-        Type("GET a\n");
-        var batch = await ExpectBatchAsync("GET a");
-        _time.Advance(ConnectionActor.Quiet);
-        _connection.Tell(Drain.Instance);
-        await AnswerAsync(batch);
-        await AwaitIdleAsync();
-        _time.Advance(ConnectionActor.Quiet);
-        _connection.Tell(Drain.Instance);
-        await ExpectMsgAsync("closed");
-    }
-
-    [Fact]
     public async Task The_idle_timeout_does_not_count_the_wait_for_the_store()
     {
         _clients.IdleTimeout = TimeSpan.FromSeconds(5);
@@ -337,6 +322,8 @@ public sealed partial class ConnectionActorTests : NodeSpec
         public int CountStall() => int.MaxValue;
 
         public void DiscardInput() => probe.Tell("discarding");
+
+        public void EndOutput() => probe.Tell("ended");
 
         public bool IsClosedByClient() => false;
 

@@ -8,15 +8,31 @@ namespace KvStore.Node.Tests.Gateway;
 public sealed class GatewayTests : NodeSpec
 {
     [LinuxFact]
+    public async Task CONFIG_SET_gives_new_connections_a_keepalive()
+    {
+        await using var fixture = await StartNodeAsync("kv.gateway.tcp-keepalive = 0s");
+        (await fixture.TalkAsync("CONFIG SET tcp-keepalive 100\n")).ShouldBe("OK\n");
+        await AwaitKeepAliveAsync(fixture);
+    }
+
+    [Fact]
+    public async Task CONFIG_SET_ignores_the_output_limit_of_replicas_and_refuses_to_change_the_others()
+    {
+        await using var fixture = await StartNodeAsync();
+        Task<string> SetAsync(string limits) =>
+            fixture.TalkAsync($"CONFIG SET client-output-buffer-limit '{limits}'\n");
+        (await SetAsync("normal 0 0 0 replica 1gb 0 0 pubsub 32mb 8mb 60")).ShouldBe("OK\n");
+        (await SetAsync("pubsub 64mb 8mb 60")).ShouldContain("set kv.limits.subscriber");
+        (await SetAsync("normal 1mb 0 0")).ShouldContain("not supported for normal clients");
+        (await SetAsync("replica 1gb")).ShouldContain("it takes a class");
+    }
+
+    [LinuxFact]
     public async Task A_client_that_vanishes_without_an_end_is_noticed()
     {
         await using var fixture = await StartNodeAsync("kv.gateway.tcp-keepalive = 100s");
         (await fixture.TalkAsync("CONFIG GET tcp-keepalive\n")).ShouldBe("tcp-keepalive\n100\n\n");
-        using var client = await fixture.ConnectAsync();
-        var (node, other) = (fixture.Node.Endpoints.Gateway!.Port, ((IPEndPoint)client.Client.LocalEndPoint!).Port);
-        // The node's end of the connection is established, has nothing to send, and its keepalive timer runs.
-        var line = $"0100007F:{node:X4} 0100007F:{other:X4} 01 00000000:00000000 02:";
-        await AwaitAssertAsync(async () => (await File.ReadAllTextAsync("/proc/net/tcp")).ShouldContain(line));
+        await AwaitKeepAliveAsync(fixture);
     }
 
     [Fact]
@@ -225,5 +241,14 @@ public sealed class GatewayTests : NodeSpec
         await NodeFixture.ReadAsync(client, 5);
         await fixture.DisposeAsync();
         (await NodeFixture.ReadToEndAsync(client)).ShouldBe("");
+    }
+
+    private async Task AwaitKeepAliveAsync(NodeFixture fixture)
+    {
+        using var client = await fixture.ConnectAsync();
+        var (node, other) = (fixture.Node.Endpoints.Gateway!.Port, ((IPEndPoint)client.Client.LocalEndPoint!).Port);
+        // The node's end of the connection is established, has nothing to send, and its keepalive timer runs.
+        var line = $"0100007F:{node:X4} 0100007F:{other:X4} 01 00000000:00000000 02:";
+        await AwaitAssertAsync(async () => (await File.ReadAllTextAsync("/proc/net/tcp")).ShouldContain(line));
     }
 }

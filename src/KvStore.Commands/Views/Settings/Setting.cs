@@ -38,6 +38,12 @@ public sealed class Setting
     /// <summary>Its path in a configuration file; null where it has none.</summary>
     public string? Path { get; private set; }
 
+    /// <summary>
+    /// For values that only work together, such as a certificate and its key: runs once CONFIG SET has changed them
+    /// all, and returns null, or why it has left everything as it was.
+    /// </summary>
+    public Func<string?>? Commit { get; init; }
+
     internal bool CanChange => _write is not null;
 
     /// <summary>The value.</summary>

@@ -10,6 +10,7 @@ internal static class ConnectionCommands
 {
     public static void Ping(ref CommandContext context)
     {
+        context.Session.HasPinged = true;
         if (context.Count > 2)
             context.Reply.Error(Errors.WrongArity(context.Spec));
         else if (context.Session.IsSubscribed && context.Reply.Format == ReplyFormat.Resp2)
@@ -20,7 +21,14 @@ internal static class ConnectionCommands
             context.Reply.Simple("PONG"u8);
     }
 
-    public static void Echo(ref CommandContext context) => context.Reply.Bulk(context[1]);
+    public static void Echo(ref CommandContext context)
+    {
+        // StackExchange.Redis ends its handshake with ECHO. If that passed, it would leave a serving node for this one.
+        if (context.Session is { IsStackExchangeRedis: true, SentinelOffset: 0 } && context.Server.Loading)
+            context.Reply.Error(Errors.Loading);
+        else
+            context.Reply.Bulk(context[1]);
+    }
 
     public static void Quit(ref CommandContext context)
     {

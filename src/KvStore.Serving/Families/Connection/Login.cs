@@ -25,7 +25,8 @@ internal static class Login
     {
         var session = context.Session;
         var userName = Encoding.Latin1.GetString(name);
-        var user = context.Users.Find(userName);
+        var embedder = session.IsEmbedder && userName == User.Default ? context.Users.FindEmbedder(password) : null;
+        var user = embedder ?? context.Users.Find(userName);
         var isRight = user is null ? false : user.Accepts(password);
         if (isRight != true && context.IsNested)
         {

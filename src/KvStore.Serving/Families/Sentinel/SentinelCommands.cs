@@ -1,5 +1,6 @@
 using System.Text;
 using KvStore.Commands.Execution;
+using KvStore.Core.Replication.Messages;
 using KvStore.Serving.Pipeline;
 using KvStore.Serving.Views;
 
@@ -77,8 +78,24 @@ internal static class SentinelCommands
             context.Reply.Error($"NOQUORUM {usable} A failover needs {votes.Majority} of {votes.Voters} voters");
     }
 
+    /// <summary>Has the leader hand over to another node, as <c>KVCLUSTER LEADER</c> does.</summary>
+    public static void FailOver(ref CommandContext context)
+    {
+        if (FindMaster(in context) is not { Master: { } master } group)
+            return;
+        var leadership = context.Replica.Leadership;
+        if (!master.IsOnline || leadership.LeaderName != master.Heartbeat.Name)
+            context.Reply.Error("INPROG Failover already in progress"u8);
+        else if (group.Replicas.FirstOrDefault(CanLead) is { } successor)
+            context.Reply.Answer(leadership.MoveTo(successor.Heartbeat.Name));
+        else
+            context.Reply.Error("NOGOODSLAVE No suitable replica to promote"u8);
+    }
+
     public static void MyId(ref CommandContext context) =>
         context.Reply.Bulk(ClusterTopology.IdOf(context.Replica.Groups.Self.ReplicaId));
+
+    private static bool CanLead(TopologyNode node) => node.IsOnline && node.Heartbeat.Is(NodeTraits.Eligible);
 
     // Null after replying with an error.
     private static SentinelGroup? FindGroup(ref readonly CommandContext context)

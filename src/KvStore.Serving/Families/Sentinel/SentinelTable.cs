@@ -14,6 +14,7 @@ internal static class SentinelTable
 
     // Also while loading, because Predis does not ask another sentinel after LOADING.
     private const CommandFlags Flags = NoScript | Always | Extension;
+    private const CommandFlags OfOperator = NoScript | Admin | Extension;
 
     public static CommandSpec[] Commands { get; } =
     [
@@ -40,6 +41,15 @@ internal static class SentinelTable
                     Summary = "Check that this node hears a majority of the voters",
                     Since = "0.4.0",
                     SinceProtocol = ProtocolVersion.LastingFaults,
+                },
+                new(Group, "sentinel|failover", 3, OfOperator, NoKey, OnItsPort(SentinelCommands.FailOver))
+                {
+                    Traits = CommandTraits.Audited,
+                    Syntax = "master-name",
+                    Summary = "Ask the leader to hand over to another node",
+                    Since = "0.8.0",
+                    SinceProtocol = ProtocolVersion.OneCapacity,
+                    IsNeverForwarded = true,
                 },
                 new(Group, "sentinel|myid", 2, Flags, NoKey, OnItsPort(SentinelCommands.MyId))
                 {

@@ -37,22 +37,9 @@ internal static class ConfigCommands
             context.Reply.Error(Errors.Syntax);
             return;
         }
-        var changes = new List<(Setting Setting, string Value)>();
-        for (var i = 2; i < context.Count; i += 2)
-        {
-            var name = context.Text(i);
-            if (context.Settings.Find(name) is not { } setting)
-            {
-                context.Reply.Error($"ERR Unknown option or number of arguments for CONFIG SET - '{name}'");
-                return;
-            }
-            if (changes.Exists(c => ReferenceEquals(c.Setting, setting)))
-            {
-                Refuse(ref context, name, "duplicate parameter");
-                return;
-            }
-            changes.Add((setting, context.Text(i + 1)));
-        }
+        List<string> ignored = [];
+        if (ReadChanges(ref context, ignored) is not { } changes)
+            return;
         if (context.Settings.Change(changes) is var (refused, why))
         {
             Refuse(ref context, refused.Name, why);
@@ -67,6 +54,7 @@ internal static class ConfigCommands
         if (changes.Exists(static c => c.Setting.Name == "maxmemory")
             && context.Authorization.ReadState(hasStarted: false) is { Closed: null, WriteRefusal: null })
             context.Keyspace.MakeRoom();
+        ignored.ForEach(context.Server.OnDirectiveIgnored);
         context.Reply.Ok();
     }
 
@@ -94,6 +82,35 @@ internal static class ConfigCommands
         context.Counters.RemovalsAtReset = RemovalCounts.Of(context.Replica, context.Scripts);
         context.Statistics.Reset();
         context.Reply.Ok();
+    }
+
+    // Null if the command has been refused or suspended.
+    private static List<(Setting Setting, string Value)>? ReadChanges(ref CommandContext context, List<string> ignored)
+    {
+        var changes = new List<(Setting Setting, string Value)>();
+        for (var i = 2; i < context.Count; i += 2)
+        {
+            var name = context.Text(i);
+            if (RedisDirectives.ForConfigSet(name, context.Settings, ignored) is not { } setting)
+            {
+                context.Reply.Error($"ERR Unknown option or number of arguments for CONFIG SET - '{name}'");
+                return null;
+            }
+            if (changes.Exists(c => c.Setting.Name == setting.Name))
+            {
+                Refuse(ref context, name, "duplicate parameter");
+                return null;
+            }
+            changes.Add((setting, context.Text(i + 1)));
+        }
+        var at = changes.FindIndex(static c => c.Setting.Name == RequiredPassword.Name);
+        if (at < 0)
+            return changes;
+        if (RequiredPassword.Prepare(ref context, index: 3 + (2 * at)) is not { } password)
+            return null;
+        // It goes last, because other nodes learn of its commit at once.
+        changes.RemoveAt(at);
+        return [.. changes, (password, "")];
     }
 
     private static void Match(

@@ -15,11 +15,13 @@ internal static class ReplicationSection
     public static void Write(ref readonly CommandContext context, InfoText info)
     {
         var status = context.Replica.Status;
-        WriteRole(context.MasterForClient, info);
-        // Replicas here are peers, none of which is the slave of another.
-        info.Field("connected_slaves", 0);
+        var master = context.MasterForClient;
+        var replicas = master is null ? context.Replicas.Observe() : [];
+        WriteRole(master, info);
+        info.Field("connected_slaves", replicas.Count);
         if (context.ReplicaMinimum is { IsOn: true } minimum)
             info.Field("min_slaves_good_slaves", minimum.GoodReplicas);
+        WriteReplicas(replicas, context.Session.PortShift, info);
         info.Field("master_failover_state", "no-failover");
         info.Field("master_replid", context.Server.RunId);
         info.Field("master_repl_offset", status.LastNumber);
@@ -47,6 +49,17 @@ internal static class ReplicationSection
         info.Field("master_host", master.Host);
         info.Field("master_port", master.Port);
         info.Field("master_link_status", master.IsOnline ? "up" : "down");
+    }
+
+    private static void WriteReplicas(IReadOnlyList<ListedReplica> replicas, int portShift, InfoText info)
+    {
+        foreach (var (index, peer) in replicas.Index())
+        {
+            info.Field(
+                $"slave{index}",
+                $"ip={peer.Host},port={peer.Port + portShift},state=online,offset={peer.Offset},"
+                + $"lag={peer.SilentMs / 1000}");
+        }
     }
 
     private static void WriteLeader(Replica replica, InfoText info)

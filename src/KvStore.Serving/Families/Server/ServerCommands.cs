@@ -40,7 +40,15 @@ internal static class ServerCommands
         context.Reply.Array(3);
         context.Reply.Bulk("master"u8);
         context.Reply.Integer(context.Replica.Status.LastNumber);
-        context.Reply.Array(0);
+        var replicas = context.Replicas.Observe();
+        context.Reply.Array(replicas.Count);
+        foreach (var peer in replicas)
+        {
+            context.Reply.Array(3);
+            context.Reply.Bulk(peer.Host);
+            context.Reply.Bulk($"{peer.Port + context.Session.PortShift}");
+            context.Reply.Bulk($"{peer.Offset}");
+        }
     }
 
     /// <summary>

@@ -35,8 +35,8 @@ internal static class ServerTable
             Categories = ["admin", "dangerous"],
             Summary = "Return the role of the instance in the context of replication",
             Since = "2.8.12",
-            Difference = "Every node is a master without replicas, except for a follower in cluster mode. The offset "
-                + "counts the mutations that it accepted.",
+            Difference = "Every node is the master of its peers, except for a follower with Sentinel or in cluster "
+                + "mode. Offsets count its own mutations.",
         },
         new(Group, "lolwut", -1, ReadOnly | Fast | ConstantTime, NoKey, ServerCommands.Lolwut)
         {
@@ -161,7 +161,7 @@ internal static class ServerTable
             Complexity = "O(N) where N is the number of settings",
             Difference = "Changes the database's settings on all nodes, and others on this node until it restarts "
                 + "([operations](../operations/running.md#changing-settings)); "
-                + "other settings accept only their current value.",
+                + "ignores those that only tune Redis.",
         },
         new(Group, "config|unset", -3, Admin | NoScript | Stale | Extension, NoKey, ConfigCommands.Unset)
         {

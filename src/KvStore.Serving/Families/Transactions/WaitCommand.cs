@@ -42,6 +42,8 @@ internal static class WaitCommand
         }
         int OwnDisk() => replica.Quorum.IsSynced(number, forwarded) ? 1 : 0;
         int PeerDisks() => replica.Quorum.CountSynced(number, forwarded);
+        if (context.Session.Continuation is null && !context.IsNested)
+            replica.Quorum.AskSyncs(number, forwarded, here: OwnDisk() < local, onPeers: PeerDisks() < peers);
         if (!MayAnswer(ref context, timeoutMs, () => OwnDisk() >= local && PeerDisks() >= peers))
             return;
         context.Reply.Array(2);

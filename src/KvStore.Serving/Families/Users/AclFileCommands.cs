@@ -19,10 +19,14 @@ internal static class AclFileCommands
         if (FindFile(ref context) is not { } file)
             return;
         var users = context.Users;
-        if (context.Session.Continuation is Saving { IsOver: true } saving)
-            Answer(ref context, saving.Error);
-        else
+        if (context.Session.Continuation is not Saving { IsOver: true } saving)
+        {
             context.Suspend(new Saving(file, [.. users.All.Where(u => !users.IsConfigured(u.Name)).Select(LineOf)]));
+            return;
+        }
+        if (saving.Error is null && !context.Server.Loading)
+            users.OnFileInForce(saving.Source);
+        Answer(ref context, saving.Error);
     }
 
     /// <summary>
@@ -36,17 +40,20 @@ internal static class AclFileCommands
         if (context.Session.Continuation is not Loading { IsOver: true } loading)
             context.Suspend(new Loading(context.Table, file));
         else
-            Answer(ref context, loading.Error ?? Replace(loading.Users, in context));
+            Answer(ref context, loading.Error ?? Replace(loading, in context));
     }
 
-    private static string? Replace(IReadOnlyDictionary<string, UserRules> users, ref readonly CommandContext context)
+    private static string? Replace(Loading loaded, ref readonly CommandContext context)
     {
-        foreach (var rules in users.Values)
+        foreach (var rules in loaded.Users.Values)
         {
             if (RuleCompatibility.RefusalOf(rules, context.Table, context.Replica.Upgrades.Active) is { } refusal)
                 return refusal;
         }
-        return context.Users.Replace(users, context.Session);
+        var error = context.Users.Replace(loaded.Users, context.Session);
+        if (error is null)
+            context.Users.OnFileInForce(loaded.Source);
+        return error;
     }
 
     private static IUsersFile? FindFile(ref CommandContext context)
@@ -73,13 +80,26 @@ internal static class AclFileCommands
 
     private sealed class Saving(IUsersFile file, IReadOnlyList<string> lines) : FileWork
     {
-        protected override void Work() => file.Write(lines);
+        public UserSource Source { get; } = new(lines);
+
+        protected override void Work()
+        {
+            file.Write(lines);
+            Source.Prepare();
+        }
     }
 
     private sealed class Loading(CommandTable table, IUsersFile file) : FileWork
     {
         public IReadOnlyDictionary<string, UserRules> Users { get; private set; } = ConfiguredUsers.None;
 
-        protected override void Work() => Users = ConfiguredUsers.ReadFile(table, file.Read());
+        public UserSource Source { get; private set; } = new([]);
+
+        protected override void Work()
+        {
+            var lines = file.Read();
+            (Users, Source) = (ConfiguredUsers.ReadFile(table, lines), new(lines));
+            Source.Prepare();
+        }
     }
 }

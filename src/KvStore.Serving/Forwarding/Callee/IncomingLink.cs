@@ -62,7 +62,10 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
     public bool HasLease => !_hasEnded && !IsOutdated && (link.IsLocal || link.Lease.IsValid);
 
     /// <summary>True while this node loads or stops. A leader serves its peers until it has a successor.</summary>
-    public bool IsClosed => all.Server.Loading || (all.Server.Stopping && !IsFromFollower);
+    public bool IsClosed => all.Server.Loading || (IsLeaving && !IsFromFollower);
+
+    /// <summary>True while this node stops. Its own clients keep their link until they are gone.</summary>
+    public bool IsLeaving => IsLocal ? all.Server.Closed : all.Server.Stopping;
 
     public bool IsFromFollower => isPeer && !IsLocal && replica.Leadership.HasRole;
 

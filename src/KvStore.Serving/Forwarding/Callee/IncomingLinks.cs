@@ -102,7 +102,7 @@ internal sealed class IncomingLinks(
             link.Tick(passedMs);
             if (link.IsLost)
                 End(link);
-            else if (server.Stopping)
+            else if (link.IsLeaving)
                 link.SayLeaving();
         }
 

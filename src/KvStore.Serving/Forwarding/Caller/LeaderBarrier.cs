@@ -1,3 +1,4 @@
+using KvStore.Core;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Serving.Forwarding.Links;
@@ -41,8 +42,9 @@ internal sealed class LeaderBarrier(
     // Since when the leader has been awaited without a timely answer; null while it is not awaited.
     private long? _wantedSinceMs;
 
-    // When a wait has last seen an election.
+    // When a wait has last seen an election, or a change of the leader.
     private long? _electingMs;
+    private IncarnationId? _leader;
 
     // After a failure, a barrier without readers waits for the next tick or leader.
     private bool _hasFailed;
@@ -125,7 +127,8 @@ internal sealed class LeaderBarrier(
             End(wait, isCaughtUp: false);
         }
 
-        if (_wantedSinceMs is not null && IsElecting())
+        (var former, _leader) = (_leader, nodes.LeaderOf(group));
+        if (_wantedSinceMs is not null && (IsElecting() || _leader != former))
             _electingMs = NowMs;
         if (IsLeading)
         {

@@ -35,17 +35,33 @@ public sealed class SettingTable
     public (Setting Setting, string Why)? Change(IReadOnlyList<(Setting Setting, string Value)> changes)
     {
         ArgumentNullException.ThrowIfNull(changes);
-        var before = changes.Select(static c => c.Setting.Value).ToList();
+        var before = changes.Select(static c => (c.Setting, c.Setting.Value)).ToList();
         for (var i = 0; i < changes.Count; i++)
         {
             var (setting, value) = changes[i];
             if (setting.Change(value) is not { } why)
                 continue;
-            while (--i >= 0)
-                changes[i].Setting.Change(before[i]);
+            Undo(before.Take(i), committed: []);
             return (setting, why);
         }
-        _changed.UnionWith(changes.Select(static c => c.Setting));
+        var commits = changes.Select(static c => c.Setting).Where(static s => s.Commit is not null)
+            .DistinctBy(static s => s.Commit).ToList();
+        for (var i = 0; i < commits.Count; i++)
+        {
+            if (commits[i].Commit!() is not { } why)
+                continue;
+            Undo(before, commits.Take(i));
+            return (commits[i], why);
+        }
+        _changed.UnionWith(changes.Select(static c => c.Setting).Where(setting => Find(setting.Name) == setting));
         return null;
+    }
+
+    private static void Undo(IEnumerable<(Setting Setting, string Value)> before, IEnumerable<Setting> committed)
+    {
+        foreach (var (setting, value) in before.Reverse())
+            setting.Change(value);
+        foreach (var setting in committed)
+            setting.Commit!();
     }
 }

@@ -139,7 +139,7 @@ internal sealed class Scatterer(Groups groups, Targets targets, RequestWriter wr
             return Verdict.Answered;
         }
         // Nothing is sent unless all parts can be.
-        if (context.Server.Stopping && parts.Exists(part => part.Group == groups.Name))
+        if (context.Server.Closed && parts.Exists(part => part.Group == groups.Name))
             return Verdict.Refuse(Errors.Stopping);
         if (gather is KeyGather && DenialOf(parts, in context) is { } denial)
             return Verdict.Refuse(denial);

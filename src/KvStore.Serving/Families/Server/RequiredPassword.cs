@@ -1,0 +1,52 @@
+using System.Text;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
+using KvStore.Commands.Users;
+using KvStore.Commands.Views.Settings;
+using KvStore.Serving.Pipeline;
+
+namespace KvStore.Serving.Families.Server;
+
+/// <summary>
+/// <c>CONFIG SET requirepass</c>. As in Redis, it replaces the passwords of the default user and keeps its other rules,
+/// and an empty one means <c>nopass</c>.
+/// </summary>
+internal static class RequiredPassword
+{
+    public const string Name = "requirepass";
+
+    /// <summary>A setting whose commit stores the user; null if the command is suspended or refused.</summary>
+    /// <param name="context">The call.</param>
+    /// <param name="index">The password's argument.</param>
+    public static Setting? Prepare(ref CommandContext context, int index)
+    {
+        var (users, password) = (context.Users, Encoding.Latin1.GetString(context[index]));
+        var before = users.Find(User.Default)!.Rules;
+        if (password.Length == 0 && before.TakesAnyPassword)
+            return Setting.Fixed(Name, "");
+        if ((context.Server.Loading ? Errors.Loading : context.Server.WriteRefusal) is { } closed)
+        {
+            context.Reply.Error(closed);
+            return null;
+        }
+        string[] modifiers = ["resetpass", password.Length == 0 ? "nopass" : ">" + password];
+        var passwords = context.Session.Continuation as Passwords ?? new Passwords(modifiers, before.Credentials);
+        if (!passwords.IsOver && !context.IsNested)
+        {
+            context.Suspend(passwords);
+            return null;
+        }
+        passwords.Run();
+        var builder = new RuleBuilder(context.Table, before);
+        foreach (var modifier in modifiers)
+            builder.Apply(modifier, passwords);
+        var rules = builder.Build();
+        var refusal = RuleCompatibility.RefusalOf(rules, context.Table, context.Replica.Upgrades.Active);
+        return new(Name, static () => "", static _ => null)
+        {
+            Commit = () => WithoutCode(refusal ?? users.Put(User.Default, rules)),
+        };
+    }
+
+    private static string? WithoutCode(string? error) => error?.Split(' ', 2)[1];
+}
