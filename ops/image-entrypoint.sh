@@ -12,6 +12,22 @@ case ${1-} in
     cd /data
     exec "$@"
     ;;
+  kv | /app/kv)
+    shift
+    exec /app/kv "$@"
+    ;;
+  --version) exec /app/KvStore.Host --version ;;
+  check)
+    shift
+    exec /app/KvStore.Host check --set kv.data-folder=/data "$@"
+    ;;
+  local)
+    shift
+    # These nodes find each other on loopback, so they need no cluster secret.
+    unset AKKA__REMOTE__DOT_NETTY__TCP__HOSTNAME
+    exec /app/KvStore.Host local --set kv.data-folder=/data/local "$@"
+    ;;
+  node) shift ;;
   # Bitnami's start scripts take flags.
   /opt/bitnami/scripts/redis/run.sh | /opt/bitnami/scripts/valkey/run.sh) shift ;;
 esac

@@ -4,6 +4,8 @@
 # To add a group: kubectl scale statefulset kvstore --replicas=9
 # Keep the count a multiple of three: a spare is never ready, so it stalls rolling updates and node drains.
 # Before you scale down, drain the groups of the pods that will go (docs/operations/sharding.md).
+# To adopt these objects with Helm, add groups=2,layout=spares to the values in kubernetes.yml. Its hook refuses to
+# shrink this layout.
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -75,6 +77,8 @@ kind: StatefulSet
 metadata:
   name: kvstore
   labels: {app: kvstore}
+  # Only the Helm chart reads this.
+  annotations: {kvstore/chart: "kvstore"}
 spec:
   serviceName: kvstore-nodes
   replicas: 6
@@ -89,8 +93,8 @@ spec:
         prometheus.io/port: "8080"
         prometheus.io/scrape: "true"
     spec:
-      # A node takes up to 30 s to leave.
-      terminationGracePeriodSeconds: 40
+      # After the preStop hook, a node takes up to 30 s to leave.
+      terminationGracePeriodSeconds: 45
       automountServiceAccountToken: false
       securityContext:
         runAsNonRoot: true
@@ -170,6 +174,10 @@ spec:
           resources:
             requests: {cpu: 500m, memory: 3Gi}
             limits: {memory: 3Gi}
+          # Services still send new connections to a pod for a moment after its deletion, so delay its signal.
+          lifecycle:
+            preStop:
+              exec: {command: [sleep, "5"]}
           # On a busy machine, the web port may open later than the liveness probe allows.
           startupProbe:
             httpGet: {path: /health/live, port: web}

@@ -8,6 +8,8 @@
 # Before you scale down, remove the nodes of the pods that will go (docs/operations/kubernetes.md).
 # To upgrade, apply the next release's image (docs/operations/upgrading.md). From 0.1.0, or from a manifest with seeds,
 # first run `kubectl scale statefulset kvstore --replicas=0`, and wait until the pods are gone. Volumes stay.
+# Helm 4 can adopt these objects: helm install --take-ownership --force-conflicts, with your image and the value
+# secrets.existing=kvstore.
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -79,6 +81,8 @@ kind: StatefulSet
 metadata:
   name: kvstore
   labels: {app: kvstore}
+  # Only the Helm chart reads this.
+  annotations: {kvstore/chart: "kvstore"}
 spec:
   serviceName: kvstore-nodes
   replicas: 3
@@ -93,8 +97,8 @@ spec:
         prometheus.io/port: "8080"
         prometheus.io/scrape: "true"
     spec:
-      # A node takes up to 30 s to leave.
-      terminationGracePeriodSeconds: 40
+      # After the preStop hook, a node takes up to 30 s to leave.
+      terminationGracePeriodSeconds: 45
       automountServiceAccountToken: false
       securityContext:
         runAsNonRoot: true
@@ -172,6 +176,10 @@ spec:
           resources:
             requests: {cpu: 500m, memory: 3Gi}
             limits: {memory: 3Gi}
+          # Services still send new connections to a pod for a moment after its deletion, so delay its signal.
+          lifecycle:
+            preStop:
+              exec: {command: [sleep, "5"]}
           # On a busy machine, the web port may open later than the liveness probe allows.
           startupProbe:
             httpGet: {path: /health/live, port: web}

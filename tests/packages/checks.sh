@@ -4,6 +4,8 @@ repository=$(cd "$(dirname "$0")/../.." && pwd)
 work=$(cd "$(mktemp -d)" && pwd -P)
 passed=0
 failed=0
+patience_seconds=60
+poll_seconds=0.1
 
 clean_up() {
   for pid in $(jobs -pr); do kill "$pid" 2> /dev/null; done
@@ -38,12 +40,12 @@ prints() {
   return 1
 }
 
-# eventually COMMAND...: repeats the command until it succeeds, for at most a minute.
+# eventually COMMAND...: repeats the command until it succeeds, for at most patience_seconds.
 eventually() {
-  local deadline=$((SECONDS + 60))
+  local deadline=$((SECONDS + patience_seconds))
   while ((SECONDS < deadline)); do
     "$@" > /dev/null 2>&1 && return
-    sleep 0.1
+    sleep "$poll_seconds"
   done
   "$@"
 }

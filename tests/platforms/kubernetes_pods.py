@@ -35,7 +35,7 @@ class Pod:
         self.address = runner.network.address(host)
         self.folder = runner.work / "pods" / self.uid
         self.log = runner.work / f"{self.name}.log"
-        self.process = self.variables = self.reported = self.kill_at = self.restart_at = None
+        self.process = self.hook = self.variables = self.reported = self.kill_at = self.restart_at = None
         self.is_ready, self.probes = False, {}
         self.app = runner.images.get(self.container["image"].split(":")[-1])
         self.mounts = [("ro", path, path) for path in ("/usr", "/bin", "/lib", "/lib64", "/proc", "/sys", "/dev")]
@@ -149,9 +149,20 @@ class Pod:
             self.api.send("DELETE", f"pods/{self.name}", {"gracePeriodSeconds": 0, "preconditions": {"uid": self.uid}})
         elif self.kill_at:
             assert time.monotonic() < self.kill_at, f"{self.name} did not stop within its grace period"
+            self.signal_after_hook()
         else:
             self.kill_at = time.monotonic() + self.spec["terminationGracePeriodSeconds"]
-            self.process.terminate()
+            if hook := self.container.get("lifecycle", {}).get("preStop"):
+                self.hook = subprocess.Popen(self.within(*hook["exec"]["command"]), env=self.variables)
+            else:
+                self.process.terminate()
+
+    def signal_after_hook(self):
+        if not self.hook or self.hook.poll() is None:
+            return
+        status, self.hook = self.hook.returncode, None
+        self.process.terminate()
+        assert status == 0, f"the preStop hook of {self.name} exited with {status}"
 
 
 class PodRunner(threading.Thread):

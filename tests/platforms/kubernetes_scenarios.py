@@ -28,8 +28,8 @@ ADDRESSES = 40
 class Release:
     """The operator's view of one cluster."""
 
-    def __init__(self, pods, name="kvstore"):
-        self.api, self.pods, self.name = pods.api, pods, name
+    def __init__(self, pods, name="kvstore", label="app"):
+        self.api, self.pods, self.name, self.label = pods.api, pods, name, label
         self.options, self.address = [], "localhost:6100"
 
     def set(self, assignments, *words, **options):
@@ -46,7 +46,7 @@ class Release:
         wait(f"{count} pods are ready", is_settled)
 
     def listed(self):
-        return self.api.list(f"pods?labelSelector=app%3D{self.name}")
+        return self.api.list(f"pods?labelSelector={self.label}%3D{self.name}")
 
     def processes(self):
         return {(name, self.pods[name].process.pid) for name in self.listed()}
@@ -166,6 +166,13 @@ def values(api, pods):
     yield "a new installation finds the data and the secrets of an uninstalled one"
 
 
+def unpack_old_chart(folder):
+    """Version 0.7.0: its volumes ignore the memory, and its objects always have the release's name."""
+    with tempfile.NamedTemporaryFile(suffix=".tar") as archive:
+        run("git", "-C", ROOT, "archive", "-o", archive.name, "5246341e:ops/helm/kvstore")
+        shutil.unpack_archive(archive.name, folder)
+
+
 def volumes(api, pods):
     release = Release(pods)
 
@@ -177,9 +184,7 @@ def volumes(api, pods):
                               ("memory=8g,storage.size=10Gi", "10Gi")]:
         expect_in(api.helm("template", CHART, "--set", assignments), f"{{storage: {size}}}")
     yield "the volume follows from the memory"
-    # The last chart whose volumes ignore the memory.
-    run("git", "-C", ROOT, "archive", "-o", pods.work / "old.tar", "5246341e:ops/helm/kvstore")
-    shutil.unpack_archive(pods.work / "old.tar", pods.work / "old")
+    unpack_old_chart(pods.work / "old")
     unchanged = "image.tag=latest,nodes=1,memory=8g"
     api.helm("install", "kvstore", pods.work / "old", "--set", unchanged)
     release.settle(1)
@@ -201,6 +206,70 @@ def volumes(api, pods):
     release.set("nodes=1")
     release.read_keys()
     yield "the StatefulSet gets a larger size without a restart, and can be upgraded again"
+
+
+def endpoints_of(api, service):
+    """Maps the Service's pods to whether they get new connections."""
+    slices = api.list(f"endpointslices?labelSelector=kubernetes.io/service-name%3D{service}", "apis/discovery.k8s.io")
+    return {endpoint["targetRef"]["name"]: endpoint["conditions"]["ready"]
+            for one in slices.values() for endpoint in one["endpoints"] or []}
+
+
+def dependency(api, pods):
+    shop = shutil.copytree(ROOT / "tests/ops/shop", pods.work / "shop")
+    shutil.copytree(CHART, shop / "charts/kvstore")
+    release = Release(pods, "shop-kvstore", "kvstore/app")
+
+    def upgrade(assignments, **options):
+        values = ",".join(f"kvstore.{assignment}" for assignment in assignments.split(","))
+        return api.helm("upgrade", "--install", "shop", shop, "--reuse-values", TIMEOUT, "--set", values, **options)
+
+    api.kubectl("create", "priorityclass", "high", "--value=1000")
+    upgrade("enabled=true,image.tag=latest,nodes=2,priorityClassName=high,podLabels.team=a,service.type=NodePort,"
+            "stopDelaySeconds=30")
+    release.await_voters(2)
+    release.write_keys()
+    expect(list(endpoints_of(api, "shop")), ["shop-web"])
+    expect(sorted(endpoints_of(api, "shop-kvstore-nodes")), ["shop-kvstore-0", "shop-kvstore-1"])
+    yield "the application's Service and the nodes' each have only their own pods"
+    pod = release.listed()["shop-kvstore-0"]
+    expect((pod["spec"]["priority"], pod["metadata"]["labels"]["team"]), (1000, "a"))
+    expect(api.list("services")["shop-kvstore"]["spec"]["type"], "NodePort")
+    yield "the pods have the priority and the labels, and the Service has the type"
+    expect_in(upgrade("fullnameOverride=cache", fails=True), "set fullnameOverride=shop-kvstore")
+    yield "another name is refused"
+    deleted = pods["shop-kvstore-1"]
+    api.kubectl("delete", "pod", deleted.name, "--wait=false")
+    wait("the pod's hook runs", lambda: deleted.kill_at)
+    wait("its endpoint is gone", lambda: not endpoints_of(api, "shop-kvstore").get(deleted.name))
+    with Connection(deleted.address) as connection:
+        expect(connection.ask(f"AUTH {deleted.variables['KV__CLIENTS__PASSWORD']}", "GET key1"), "key1")
+    expect(deleted.process.wait(PATIENCE_SECONDS), 0)
+    yield "a deleted pod serves new connections until its endpoint is gone, and then stops in order"
+    wait("the pod is replaced", lambda: pods[deleted.name] is not deleted)
+    release.await_voters(2)
+    upgrade("nodes=1")
+    release.await_voters(1)
+    release.read_keys()
+    yield "the hook retires a node"
+
+
+def old_dependency(api, pods):
+    shop = shutil.copytree(ROOT / "tests/ops/shop", pods.work / "shop")
+    unpack_old_chart(shop / "charts/kvstore")
+    release, unchanged = Release(pods, "shop"), "web=false,kvstore.image.tag=latest,kvstore.nodes=1"
+    api.helm("install", "shop", shop, "--set", unchanged)
+    release.settle(1)
+    release.write_keys()
+    shutil.rmtree(shop / "charts/kvstore")
+    shutil.copytree(CHART, shop / "charts/kvstore")
+    upgrade, enabled = ("upgrade", "shop", shop, TIMEOUT, "--set"), f"{unchanged},kvstore.enabled=true"
+    expect_in(api.helm(*upgrade, enabled, fails=True), "set fullnameOverride=shop")
+    for values in (unchanged, f"{enabled},kvstore.fullnameOverride=shop"):
+        api.helm(*upgrade, values)
+        release.settle(1)
+        release.read_keys()
+    yield "a dependency of 0.7.0 keeps its names and its data, and is told how to keep them with `enabled`"
 
 
 def scaling(api, pods):
@@ -369,13 +438,14 @@ def make_images(work):
 
 
 def main():
-    known = {scenario.__name__: scenario for scenario in (values, volumes, scaling, tls, groups, manifests, adoption)}
+    scenarios = (values, volumes, dependency, old_dependency, scaling, tls, groups, manifests, adoption)
+    known = {scenario.__name__: scenario for scenario in scenarios}
     chosen = [known[name] for name in sys.argv[1:] or known]
     work, network = pathlib.Path(tempfile.mkdtemp(prefix="kv-kubernetes-")), Network(ADDRESSES)
     network.enter(0)
     api, images, passed, failed = ControlPlane(work), make_images(work), 0, 0
     for scenario in chosen:
-        api.enter(scenario.__name__)
+        api.enter(scenario.__name__.replace("_", "-"))
         pods = PodRunner(api, network, images)
         pods.start()
         try:

@@ -1,4 +1,9 @@
-# See docs/operations/kubernetes.md. All objects are named after the release.
+# See docs/operations/kubernetes.md.
+
+# The name of the objects, which cannot change after the installation. If empty, it is the release's name, or
+# RELEASE-kvstore in a dependency for which the application's chart sets `enabled`. Under a name other than the
+# release's, the chart labels and selects by `kvstore/app` instead of `app`.
+fullnameOverride: ""
 
 image:
   # Build it from the Dockerfile, and push it to your registry.
@@ -24,13 +29,14 @@ valuesInMemory: ""
 
 resources:
   cpu: 500m
-  # The container's request and limit. If empty, it is derived from `memory`: 3Gi for 1g.
+  # The container's request and limit. If empty, it is derived from `memory`: 3Gi for 1g. From 1g on, that is less
+  # than docs/operations/sizing.md advises, so set it for the full margin. Raise it before you raise `memory`.
   memory: ""
 
 # Each node's volume. An upgrade does not change these; docs/operations/kubernetes.md says how to enlarge it.
 storage:
   # If empty, it is derived from `memory`: 10Gi up to 1g, and about twelve times `memory` above. Set it if you use
-  # valuesInMemory, since the data can then exceed `memory`.
+  # valuesInMemory, since the data can then exceed `memory`. The chart warns below four times `memory` plus 200 MB.
   size: ""
   # If empty, the default class.
   className: ""
@@ -46,7 +52,8 @@ tls:
   nodes: true
 
 backups:
-  # A volume that several pods can write, such as {persistentVolumeClaim: {claimName: backups}}. Empty for no backups.
+  # Such as {persistentVolumeClaim: {claimName: backups}}; empty for no backups. It must be ReadWriteMany, and writable
+  # by user 1654. It is mounted at /backups, and needs room for `keep` + 2 backups from each node of the first group.
   volume: {}
   interval: 24h
   # The number of files that each node of the first StatefulSet keeps.
@@ -83,7 +90,19 @@ zones:
   required: false
 nodeSelector: {}
 tolerations: []
+priorityClassName: ""
+# For all pods, also those of the hook and of HAProxy.
+podLabels: {}
 podAnnotations: {}
+# How long a deleted pod still serves, so that Services and load balancers stop sending it new connections first.
+stopDelaySeconds: 5
+
+# The clients' Service.
+service:
+  # ClusterIP if empty, NodePort or LoadBalancer. The network policy keeps out clients from outside Kubernetes, so add
+  # a policy for them, and set tls.secret.
+  type: ""
+  annotations: {}
 
 # The Service RELEASE-leader: HAProxy sends new connections to a leader, or without one to any ready node.
 leaderService:

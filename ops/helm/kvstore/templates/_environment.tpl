@@ -13,7 +13,7 @@
   valueFrom:
     fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}
 - name: KV__DISCOVERY__NAME
-  value: {{ .Release.Name }}-nodes
+  value: {{ include "kvstore.name" . }}-nodes
 - name: KV__CLUSTER__SECRET
   valueFrom:
     secretKeyRef: {name: {{ $secret }}, key: cluster}

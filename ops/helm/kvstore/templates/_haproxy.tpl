@@ -7,13 +7,14 @@
 {{/* The configuration behind the leader's Service. It follows ops/haproxy.cfg, which explains the options. */}}
 {{- define "kvstore.haproxy" -}}
 {{- $domain := print (include "kvstore.domain" .) "." (include "kvstore.leaderService" . | fromJson).clusterDomain }}
+{{- $name := include "kvstore.name" . }}
 {{- $pods := list }}
 {{- range $group := until (int .Values.groups) }}
   {{- range $node := until (int $.Values.nodes) }}
     {{- if or (eq $group 0) (eq $.Values.layout "spares") }}
-      {{- $pods = append $pods (print $.Release.Name "-" (len $pods)) }}
+      {{- $pods = append $pods (print $name "-" (len $pods)) }}
     {{- else }}
-      {{- $pods = append $pods (print $.Release.Name "-g" (add1 $group) "-" $node) }}
+      {{- $pods = append $pods (print $name "-g" (add1 $group) "-" $node) }}
     {{- end }}
   {{- end }}
 {{- end -}}

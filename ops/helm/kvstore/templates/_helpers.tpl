@@ -3,17 +3,17 @@
 {{- end }}
 
 {{- define "kvstore.secret" -}}
-{{ .Values.secrets.existing | default .Release.Name }}
+{{ .Values.secrets.existing | default (include "kvstore.name" .) }}
 {{- end }}
 
 {{/* A pod's DNS name is its own name, a dot, and this. */}}
 {{- define "kvstore.domain" -}}
-{{ .Release.Name }}-nodes.{{ .Release.Namespace }}.svc
+{{ include "kvstore.name" . }}-nodes.{{ .Release.Namespace }}.svc
 {{- end }}
 
 {{/* The options by which kv reaches the first pod, which stays at every size. */}}
 {{- define "kvstore.kvOptions" -}}
---at {{ .Release.Name }}-0.{{ include "kvstore.domain" . }}:6100
+--at {{ include "kvstore.name" . }}-0.{{ include "kvstore.domain" . }}:6100
 {{- if and .Values.tls.secret .Values.tls.clients }} --tls --cacert /tls/ca.crt{{ end }}
 {{- end }}
 
@@ -32,8 +32,8 @@
 
 {{/* A ready pod proves that a database exists. An upgrade alone does not: it may repair a failed installation. */}}
 {{- define "kvstore.founders" -}}
-{{- $size := lookup "v1" "ConfigMap" .Release.Namespace (print .Release.Name "-size") }}
-{{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+{{- $size := lookup "v1" "ConfigMap" .Release.Namespace (print (include "kvstore.name" .) "-size") }}
+{{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "kvstore.name" .) }}
 {{- if ne (toString .Values.founders) "auto" }}{{ .Values.founders }}
 {{- else if or (dig "status" "readyReplicas" 0 $set) (eq (dig "data" "KV__DISCOVERY__FOUNDERS" "" $size) "0") }}0
 {{- else }}{{ mul .Values.nodes .Values.groups }}
@@ -55,12 +55,35 @@ imagePullSecrets:
   - name: {{ quote . }}
   {{- end }}
 {{- end }}
+{{- with .Values.priorityClassName }}
+priorityClassName: {{ quote . }}
+{{- end }}
 {{- with .Values.nodeSelector }}
 nodeSelector: {{ toJson . }}
 {{- end }}
 {{- with .Values.tolerations }}
 tolerations: {{ toJson . }}
 {{- end }}
+{{- end }}
+
+{{/* A pod's labels: the chart's own, and podLabels. */}}
+{{- define "kvstore.podLabels" -}}
+{{- if .root.Values.podLabels }}{{ merge (fromYaml .own) .root.Values.podLabels | toJson }}
+{{- else }}{{ .own }}
+{{- end }}
+{{- end }}
+
+{{/* With --reuse-values, a release from an older chart lacks this value. */}}
+{{- define "kvstore.stopDelay" -}}
+{{ ternary .Values.stopDelaySeconds 5 (hasKey .Values "stopDelaySeconds") | int }}
+{{- end }}
+
+{{/* The action `sleep` would need Kubernetes 1.30. Both images have the program. */}}
+{{- define "kvstore.lifecycle" -}}
+# Services still send new connections to a pod for a moment after its deletion, so delay its signal.
+lifecycle:
+  preStop:
+    exec: {command: [sleep, "{{ include "kvstore.stopDelay" . }}"]}
 {{- end }}
 
 {{- define "kvstore.container" -}}

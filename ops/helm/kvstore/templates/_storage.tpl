@@ -35,7 +35,7 @@ the history: `helm template` cannot look up the volumes of earlier releases, and
 
 {{/* A sentence if the data does not fit into the first group's volumes, which are the oldest; otherwise empty. */}}
 {{- define "kvstore.volumeShortage" -}}
-{{- $volume := include "kvstore.volume" (dict "root" . "name" .Release.Name) }}
+{{- $volume := include "kvstore.volume" (dict "root" . "name" (include "kvstore.name" .)) }}
 {{- $fits := max 0 (div (sub (div (include "kvstore.bytes" $volume) 1048576) 200) 4) }}
 {{- if lt $fits (int64 (include "kvstore.megabytes" .Values.memory)) -}}
 memory is {{ .Values.memory }}, but only {{ $fits }}m of data fit into a volume of {{ $volume }}. Lower memory, or use

@@ -1,7 +1,14 @@
 {{- /* Refusals that the schema cannot express or explain. This file renders no object. */}}
-{{- $name := .Release.Name }}
+{{- $name := include "kvstore.name" . }}
 {{- if not (regexMatch "^[a-z][-a-z0-9]{0,46}$" $name) }}
-  {{- fail "the release's name is part of DNS labels: use a letter, then up to 46 letters, digits or hyphens" }}
+  {{- fail (print "the name " $name " is part of DNS labels: use a letter, then up to 46 letters, digits or hyphens, "
+    "as the release's name or as fullnameOverride") }}
+{{- end }}
+
+{{- range list (include "kvstore.labelKey" .) "group" }}
+  {{- if hasKey ($.Values.podLabels | default dict) . }}
+    {{- fail (printf "the chart selects its pods by the label %s; remove it from podLabels" .) }}
+  {{- end }}
 {{- end }}
 
 {{- if gt (mul .Values.nodes .Values.groups) 128 }}
@@ -23,9 +30,26 @@
   {{- end }}
 {{- end }}
 
+{{- $forIPv6 := list "AKKA__REMOTE__DOT_NETTY__TCP__HOSTNAME" "KV__GATEWAY__HOST" "KV__WEB__HOST" }}
 {{- range .Values.env }}
-  {{- if regexMatch "^(?i)(KV|AKKA)__" .name }}
+  {{- if and (regexMatch "^(?i)(KV|AKKA)__" .name) (not (has .name $forIPv6)) }}
     {{- fail (printf "%s in env could override the chart; use settings, or envFrom for a secret" .name) }}
+  {{- end }}
+{{- end }}
+
+{{- /* Under another name, Helm would replace the nodes with empty ones. A release may have this chart several times,
+and the StatefulSets of 0.7.0 do not say which one made them. */}}
+{{- $sets := (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
+{{- $chart := dir .Template.BasePath }}
+{{- range $sets }}
+  {{- $notes := .metadata.annotations | default dict }}
+  {{- $installed := dig "spec" "serviceName" "" . | trimSuffix "-nodes" }}
+  {{- $isOfRelease := eq (get $notes "meta.helm.sh/release-name") $.Release.Name }}
+  {{- $isOfOldChart := and (not (hasKey $notes "kvstore/chart")) (eq $installed $.Release.Name)
+    (eq (first .spec.template.spec.containers).name "kvstore") }}
+  {{- if and $isOfRelease (or $isOfOldChart (eq (get $notes "kvstore/chart") $chart)) (ne $installed $name) }}
+    {{- fail (print "the nodes are named " $installed ", and would be replaced by empty ones named " $name
+      "; set fullnameOverride=" $installed) }}
   {{- end }}
 {{- end }}
 
@@ -36,7 +60,7 @@
 {{- if eq .Values.layout "spares" }}
   {{- $known = max (mul .Values.nodes .Values.groups) (mul $counted (dig "data" "groups" 0 $size)) }}
 {{- end }}
-{{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
+{{- range $sets }}
   {{- if and (eq (dig "spec" "serviceName" "" .) (print $name "-nodes")) (gt (int64 .spec.replicas) $known) }}
     {{- fail (print "StatefulSet " .metadata.name " was scaled to " .spec.replicas " pods outside Helm, and some "
       "would be deleted without being retired; first set nodes, groups and layout to what is running") }}

@@ -2,15 +2,16 @@
 {{- $values := include "kvstore.leaderService" . | fromJson }}
 {{- if $values.enabled }}
 {{- /* With the nodes' label, discovery and the other Services would take these pods for nodes. */}}
-{{- $name := print .Release.Name "-leader" }}
+{{- $name := print (include "kvstore.name" .) "-leader" }}
+{{- $labels := printf "{%s: %s}" (include "kvstore.labelKey" .) $name }}
 {{- $config := include "kvstore.haproxy" . }}
 apiVersion: v1
 kind: Service
 metadata:
   name: {{ $name }}
-  labels: {app: {{ $name }}}
+  labels: {{ $labels }}
 spec:
-  selector: {app: {{ $name }}}
+  selector: {{ $labels }}
   ports:
     - {name: clients, port: 6379, targetPort: clients}
 ---
@@ -18,7 +19,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ $name }}
-  labels: {app: {{ $name }}}
+  labels: {{ $labels }}
 data:
   haproxy.cfg: |
     {{- $config | nindent 4 }}
@@ -27,25 +28,26 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: {{ $name }}
-  labels: {app: {{ $name }}}
+  labels: {{ $labels }}
 spec:
   replicas: {{ $values.replicas }}
   selector:
-    matchLabels: {app: {{ $name }}}
+    matchLabels: {{ $labels }}
   template:
     metadata:
-      labels: {app: {{ $name }}}
+      labels: {{ include "kvstore.podLabels" (dict "root" . "own" $labels) }}
       annotations:
         # HAProxy reads its file only when it starts.
         checksum/config: {{ sha256sum $config | quote }}
     spec:
+      terminationGracePeriodSeconds: {{ add 30 (include "kvstore.stopDelay" .) }}
       {{- include "kvstore.pod" . | nindent 6 }}
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
-            matchLabels: {app: {{ $name }}}
+            matchLabels: {{ $labels }}
       containers:
         # It passes TLS and logins through, so it needs no Secret.
         - name: haproxy
@@ -59,6 +61,7 @@ spec:
           resources:
             requests: {cpu: 100m, memory: 128Mi}
             limits: {memory: 384Mi}
+          {{- include "kvstore.lifecycle" . | nindent 10 }}
           readinessProbe:
             httpGet: {path: /ready, port: health}
             periodSeconds: 2
@@ -77,7 +80,7 @@ metadata:
 spec:
   maxUnavailable: 1
   selector:
-    matchLabels: {app: {{ $name }}}
+    matchLabels: {{ $labels }}
 {{- if .Values.networkPolicy.enabled }}
 ---
 # The nodes admit the proxy, so it must admit only their clients.
@@ -87,7 +90,7 @@ metadata:
   name: {{ $name }}
 spec:
   podSelector:
-    matchLabels: {app: {{ $name }}}
+    matchLabels: {{ $labels }}
   ingress:
     - from:
         - podSelector: {}

@@ -1,5 +1,6 @@
-{{- $app := .Release.Name }}
-{{- $labels := mergeOverwrite (dict "app" $app) .Values.monitoring.labels | toJson }}
+{{- $app := include "kvstore.name" . }}
+{{- $key := include "kvstore.labelKey" . }}
+{{- $labels := mergeOverwrite (dict $key $app) .Values.monitoring.labels | toJson }}
 {{- if .Values.monitoring.podMonitor }}
 ---
 apiVersion: monitoring.coreos.com/v1
@@ -9,7 +10,7 @@ metadata:
   labels: {{ $labels }}
 spec:
   selector:
-    matchLabels: {app: {{ $app }}}
+    matchLabels: {{ include "kvstore.labels" . }}
   podMetricsEndpoints:
     - port: web
       path: /metrics
@@ -37,7 +38,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ $app }}-dashboard
-  labels: {app: {{ $app }}, grafana_dashboard: "1"}
+  labels: {{ printf "{%s: %s, grafana_dashboard: \"1\"}" $key $app }}
 data:
   kvstore.json: {{ mustFromJson . | toJson | toJson }}
 {{- end }}

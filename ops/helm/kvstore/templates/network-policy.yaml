@@ -2,10 +2,10 @@
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ include "kvstore.name" . }}
 spec:
   podSelector:
-    matchLabels: {app: {{ .Release.Name }}}
+    matchLabels: {{ include "kvstore.labels" . }}
   ingress:
     - from:
         - podSelector: {}

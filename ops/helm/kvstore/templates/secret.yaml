@@ -1,10 +1,10 @@
 {{- if not .Values.secrets.existing }}
-{{- $current := lookup "v1" "Secret" .Release.Namespace .Release.Name }}
+{{- $current := lookup "v1" "Secret" .Release.Namespace (include "kvstore.name" .) }}
 apiVersion: v1
 kind: Secret
 metadata:
-  name: {{ .Release.Name }}
-  labels: {app: {{ .Release.Name }}}
+  name: {{ include "kvstore.name" . }}
+  labels: {{ include "kvstore.labels" . }}
   annotations:
     # Like the volumes, it outlives the release.
     helm.sh/resource-policy: keep

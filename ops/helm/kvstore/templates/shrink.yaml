@@ -1,8 +1,10 @@
 {{- /* It reads the old size when it runs, because a rollback renders nothing. */ -}}
+{{- $name := include "kvstore.name" . }}
+{{- $labels := printf "{%s: %s-shrink}" (include "kvstore.labelKey" .) $name -}}
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ .Release.Name }}-shrink
+  name: {{ $name }}-shrink
   annotations:
     helm.sh/hook: pre-upgrade,pre-rollback
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -11,7 +13,7 @@ spec:
   template:
     metadata:
       # With the nodes' label, discovery would take this pod for one of them.
-      labels: {app: {{ .Release.Name }}-shrink}
+      labels: {{ include "kvstore.podLabels" (dict "root" . "own" $labels) }}
     spec:
       restartPolicy: Never
       {{- include "kvstore.pod" . | nindent 6 }}
@@ -26,12 +28,12 @@ spec:
             - shrink
           args: {{ include "kvstore.kvOptions" . | splitList " " | toJson }}
           env:
-            - {name: RELEASE, value: {{ quote .Release.Name }}}
+            - {name: RELEASE, value: {{ quote $name }}}
             {{- range $value, $key := dict "nodes" "KV__CONSISTENCY__VOTERS" "groups" "groups" "layout" "layout" }}
             - {name: NEW_{{ upper $value }}, value: {{ get $.Values $value | quote }}}
             - name: OLD_{{ upper $value }}
               valueFrom:
-                configMapKeyRef: {name: {{ $.Release.Name }}-size, key: {{ $key }}, optional: true}
+                configMapKeyRef: {name: {{ $name }}-size, key: {{ $key }}, optional: true}
             {{- end }}
             - name: REDISCLI_AUTH
               valueFrom:

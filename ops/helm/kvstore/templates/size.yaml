@@ -2,8 +2,8 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ .Release.Name }}-size
-  labels: {app: {{ .Release.Name }}}
+  name: {{ include "kvstore.name" . }}-size
+  labels: {{ include "kvstore.labels" . }}
 data:
   KV__CONSISTENCY__VOTERS: "{{ .Values.nodes }}"
   # Set this to "0" once the database exists (docs/operations/discovery.md).

@@ -1,9 +1,10 @@
-{{- $app := .Release.Name }}
+{{- $app := include "kvstore.name" . }}
+{{- $key := include "kvstore.labelKey" . }}
 {{- $named := eq .Values.layout "named" }}
 {{- range $index := until (ternary (int .Values.groups) 1 $named) }}
 {{- $group := print "g" (add1 $index) }}
-{{- $all := printf "{app: %s}" $app }}
-{{- $own := ternary (printf "{app: %s, group: %s}" $app $group) $all $named }}
+{{- $all := include "kvstore.labels" $ }}
+{{- $own := ternary (printf "{%s: %s, group: %s}" $key $app $group) $all $named }}
 {{- $first := eq $index 0 }}
 {{- $name := ternary $app (print $app "-" $group) $first }}
 {{- $backsUp := and $first $.Values.backups.volume }}
@@ -14,6 +15,8 @@ kind: StatefulSet
 metadata:
   name: {{ $name }}
   labels: {{ $all }}
+  # Only the Helm chart reads this.
+  annotations: {kvstore/chart: {{ dir .Template.BasePath | quote }}}
 spec:
   serviceName: {{ $app }}-nodes
   replicas: {{ mul .Values.nodes (ternary 1 .Values.groups $named) }}
@@ -24,13 +27,13 @@ spec:
     matchLabels: {{ ternary $all $own $first }}
   template:
     metadata:
-      labels: {{ $own }}
+      labels: {{ include "kvstore.podLabels" (dict "root" . "own" $own) }}
       annotations:
         {{- $scraped := dict "prometheus.io/scrape" "true" "prometheus.io/port" "8080" }}
         {{- mergeOverwrite $scraped .Values.podAnnotations | toYaml | nindent 8 }}
     spec:
-      # A node takes up to 30 s to leave.
-      terminationGracePeriodSeconds: 40
+      # After the preStop hook, a node takes up to 30 s to leave.
+      terminationGracePeriodSeconds: {{ add 40 (include "kvstore.stopDelay" .) }}
       {{- include "kvstore.pod" . | nindent 6 }}
       {{- with .Values.serviceAccountName }}
       serviceAccountName: {{ quote . }}
@@ -95,6 +98,7 @@ spec:
           resources:
             requests: {cpu: {{ .Values.resources.cpu }}, memory: {{ include "kvstore.containerMemory" . }}}
             limits: {memory: {{ include "kvstore.containerMemory" . }}}
+          {{- include "kvstore.lifecycle" . | nindent 10 }}
           # On a busy machine, the web port may open later than the liveness probe allows.
           startupProbe:
             httpGet: {path: /health/live, port: web}
