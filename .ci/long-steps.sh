@@ -59,6 +59,9 @@ step_libraries() { KV_RACES=all tests_of EndToEnd "FullyQualifiedName~Tests.Libr
 step packages 20m "pack, install and run the tools and the single file"
 step_packages() { tests/packages/run; }
 
+step files 20m "the release's archive for Linux x64, with the server and kv"
+step_files() { tests/packages/files; }
+
 step samples 20m "the samples, built outside the repository from the packages"
 step_samples() { install_packages curl && tests/packages/samples; }
 
@@ -107,14 +110,21 @@ step_sharded() {
     && CLIENT_MODULES="$work/modules" tests/clients/sharded
 }
 
-step sentinel 20m "clients of Redis Sentinel while the leader is killed"
-step_sentinel() {
-  local packages=(php-cli php-predis python3-redis redis-tools ruby-sidekiq)
+step signals 40m "six libraries through stops, a kill and a power cut, beside Redis; needs network namespaces"
+step_signals() {
+  local packages=(haproxy netcat-openbsd php-cli php-predis prometheus-redis-exporter python3-redis ruby-sidekiq)
   command -v node >/dev/null || packages+=(nodejs)
   command -v npm >/dev/null || packages+=(npm)
-  install_packages "${packages[@]}" && mkdir "$work/sentinel" && cp tests/clients/package.json "$work/sentinel/" \
-    && quiet npm install --prefix "$work/sentinel" --no-package-lock --no-audit --no-fund \
-    && CLIENT_MODULES="$work/sentinel" tests/clients/sentinel
+  # Debian has redis-py 4.
+  if command -v micromamba >/dev/null; then
+    quiet micromamba create -y -p "$work/redis-py" -c conda-forge --override-channels python=3.12 redis-py=7.4.0 \
+      || return 1
+    export CLIENT_PYTHON=$work/redis-py/bin/python
+  fi
+  install_packages "${packages[@]}" && mkdir "$work/signals" && cp tests/clients/package.json "$work/signals/" \
+    && quiet npm install --prefix "$work/signals" --no-package-lock --no-audit --no-fund \
+    && quiet dotnet build tests/clients/counters/dotnet -c Release && precompile_node \
+    && CLIENT_MODULES="$work/signals" tests/chaos/run signals --control
 }
 
 step pins 20m "seven libraries that use several slots at once, while a group is added and their pins move"
@@ -332,6 +342,28 @@ step_arm64() { emulate arm64 linux-arm64; }
 
 step mixed 60m "one cluster of Linux x64, Windows and Arm64, whose leader is killed; skipped without namespaces"
 step_mixed() { emulate mixed win-x64 linux-arm64; }
+
+# may_make_root: prints the reason if it may not.
+may_make_root() {
+  [ "$(uname -m)" = x86_64 ] && unshare --mount --net --pid --fork --mount-proc true 2>/dev/null && return 0
+  echo "skipped: the test needs x64, and root with the right to create namespaces"
+  return 1
+}
+
+step image 40m "the Dockerfile's steps and the manual's docker run line, in bubblewrap; skipped without namespaces"
+step_image() {
+  may_make_root || return 0
+  install_packages bubblewrap debootstrap iproute2 python3 && quiet tests/platforms/make-root "$work/base" image \
+    && quiet python3 -B tests/platforms/image_build.py "$work/base" "$work/image" \
+    && python3 -B tests/platforms/image_scenarios.py "$work/image"
+}
+
+step systemd 60m "both systemd units in a QEMU guest; skipped without namespaces"
+step_systemd() {
+  may_make_root || return 0
+  install_packages debootstrap e2fsprogs qemu-system-x86 && quiet tests/platforms/make-root "$work/guest" guest \
+    && precompile_node && tests/platforms/systemd "$work/guest" "$work/node"
+}
 
 step embedded 60m "the embedded engine's tests, and those that depend on the engine with -p:ActorEngine=Embedded"
 step_embedded() {

@@ -7,8 +7,7 @@ const require = createRequire(process.env.CLIENT_MODULES ? process.env.CLIENT_MO
 const Redis = require("ioredis");
 const [path, end] = process.argv.slice(2);
 
-// 2: connect again, and send the command again.
-const redis = new Redis({ path, reconnectOnError: (error) => /^(LOADING|MISCONF)/.test(error.message) && 2 });
+const redis = new Redis({ path });
 // The library mends a broken connection itself; a command that fails ends this program.
 redis.on("error", () => {});
 

@@ -18,7 +18,8 @@ for (const { json } of clients) {
   assert.deepEqual(await json.get("nj:a"), user);
   assert.deepEqual(await json.get("nj:a", { path: "$.pets[?(@.kind=='cat')]" }), user.pets);
   assert.deepEqual(await json.numIncrBy("nj:a", "$.age", 1), [26]);
-  assert.equal(await json.numMultBy("nj:a", ".age", 0.25), 6.5);
+  // In RESP3, which this version speaks, even a legacy path gets an array.
+  assert.deepEqual(await json.numMultBy("nj:a", ".age", 0.25), [6.5]);
   assert.deepEqual(await json.toggle("nj:a", "$.admin"), [1]);
   assert.deepEqual(await json.strAppend("nj:a", "!", { path: "$.name" }), [10]);
   assert.equal(await json.strLen("nj:a", { path: ".name" }), 10);

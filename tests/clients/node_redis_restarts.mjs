@@ -17,7 +17,7 @@ while (!existsSync(end) && Date.now() < until) {
     written++;
   } catch (error) {
     // The library connects again by itself, but leaves it to its caller to send a command again.
-    if (error instanceof ErrorReply && !/^(LOADING|MISCONF)/.test(error.message)) throw error;
+    if (error instanceof ErrorReply) throw error;
   }
 }
 redis.destroy();

@@ -11,7 +11,6 @@ from redis.backoff import ExponentialBackoff
 from redis.retry import Retry
 
 path, end = sys.argv[1:]
-# LOADING is a ConnectionError to this library.
 client = redis.Redis(
     unix_socket_path=path, retry=Retry(ExponentialBackoff(1, 0.05), 10), retry_on_error=[redis.ConnectionError])
 
