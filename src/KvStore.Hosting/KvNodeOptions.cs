@@ -37,7 +37,7 @@ public sealed class KvNodeOptions
     /// <summary>At least 32 random characters that all nodes of the cluster share.</summary>
     public string? Secret { get; set; }
 
-    /// <summary>The number of nodes that vote. Set it on all of them for any level above leader.</summary>
+    /// <summary>The number of nodes that vote. Set it on all of them, unless they are the seeds.</summary>
     public int? Voters { get; set; }
 
     /// <summary>

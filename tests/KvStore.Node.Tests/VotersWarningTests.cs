@@ -29,13 +29,10 @@ public sealed class VotersWarningTests
     [InlineData(Safe, "", 1)]
     [InlineData(Safe + "kv.replication-factor = 3", "n1 n2 n3 n4", 3)]
     [InlineData(Safe + "kv.consistency.voters = 1", "n1 n2 n3", null)]
-    [InlineData("kv.consistency.level = quorum", "n1 n2 n3", 3)]
-    [InlineData("kv.consistency.level = all", "n1 n2 n3", 3)]
-    [InlineData("kv.consistency.read = linearizable", "n1 n2 n3", 3)]
-    [InlineData("kv.consistency.write = quorum", "n1 n2 n3", 3)]
-    [InlineData("kv.consistency.conditional = quorum", "n1 n2 n3", 3)]
-    [InlineData("kv.consistency.level = leader", "n1 n2 n3", 1)]
-    public void Seeds_count_as_voters_only_above_leader_without_a_number(string text, string seeds, int? voters) =>
+    [InlineData("", "n1 n2 n3", 3)]
+    [InlineData("kv.consistency.level = one", "n1 n2 n3", 3)]
+    [InlineData("kv.consistency.level = leader", "n1 n2 n3", 3)]
+    public void Seeds_count_as_voters_at_every_level_without_a_number(string text, string seeds, int? voters) =>
         Read(text, seeds).Replica.SeededVoters.ShouldBe(voters);
 
     private static NodeSettings Read(string text, string seeds) => NodeSettings.From(

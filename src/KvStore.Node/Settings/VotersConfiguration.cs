@@ -1,4 +1,3 @@
-using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Node;
@@ -8,21 +7,19 @@ internal static class VotersConfiguration
 {
     private const string Setting = "kv.consistency.voters";
 
-    private static readonly string[] LevelSettings =
-        ["kv.consistency.level", "kv.consistency.read", "kv.consistency.write", "kv.consistency.conditional"];
-
     /// <summary>The configured number; null for auto.</summary>
     public static int? Read(Config config) => config.GetString(Setting) == "auto"
         ? null
         : NodeSettingsReader.Number(config, Setting, 1, ReplicaRegistry.MaxEntries);
 
-    /// <summary>The number that auto gives a new database; null if a number is configured.</summary>
+    /// <summary>
+    /// The number that auto gives a new database; null if a number is configured. The default levels do not matter,
+    /// because any connection may choose a higher one.
+    /// </summary>
     public static int? FromSeeds(Config config)
     {
         if (Read(config) is not null)
             return null;
-        if (LevelSettings.All(path => NodeSettingsReader.Level(config, path) <= ConsistencyLevel.Leader))
-            return 1;
         var seeds = config.GetStringList("akka.cluster.seed-nodes", []).Distinct(StringComparer.Ordinal).Count();
         var factor = GroupConfiguration.Read(config).ReplicationFactor;
         return Math.Clamp(seeds, 1, factor > 0 ? factor : ReplicaRegistry.MaxEntries);

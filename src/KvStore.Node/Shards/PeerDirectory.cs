@@ -29,6 +29,9 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
     private volatile (Address, ICanTell)[] _others = [];
     private volatile (Address, ICanTell)[] _inGroup = [];
 
+    /// <summary>The addresses of <c>akka.cluster.seed-nodes</c>.</summary>
+    public IReadOnlyList<Address> Seeds { get; set; } = [];
+
     /// <summary>Carries the messages that are sent from here.</summary>
     public LargeMessages Large { get; } = new(link, replica);
 
@@ -281,6 +284,8 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
     private void Report(Member member)
     {
         _lost.Remove(member.UniqueAddress);
+        if (Seeds.Contains(member.Address))
+            replica.Groups.SeedUp(member.Address.ToString(), GroupRoles.GroupOf(member.Roles));
         if (IsInGroup(member))
             replica.MemberUp(Key(member.UniqueAddress));
         else

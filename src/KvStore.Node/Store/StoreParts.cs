@@ -38,6 +38,7 @@ internal sealed record StoreParts(
                 share => node.Endpoints.Recovered = share, node.Recovery, HasContacts(node, link.Cluster),
                 node.Endpoints.ArchiveLink);
         var shard = new Shard(replica, log, link, operatorLog, store);
+        shard.Peers.Seeds = ClusterAdministration.Seeds(node.Runtime.System);
         var cluster = new ClusterServices(node, link, shard, operatorLog, store, logger);
         var services = new NodeServices(node, shard, cluster, operatorLog, store);
         var batches = new BatchRunner(shard, services.Commands, services.Links, store);

@@ -149,7 +149,9 @@ public sealed class ConsistencyTests : NodeSpec
     {
         await using var node = await StartNodeAsync("kv.consistency { voters = 3, timeout = 1s }");
         (await node.TalkAsync("CONSISTENCY quorum\nSET k v\nCONSISTENCY one\nGET k\n")).ShouldBe(
-            "OK\nERR NOQUORUM needed replies from 2 of 3 voters, got: node; not applied\nOK\n(nil)\n");
+            "OK\nERR NOQUORUM needed replies from 2 of 3 voters, got: node; only 1 of 3 expected voters has joined: "
+            + "connect the other nodes or, if there are none, restart with kv.consistency.voters = 1; not applied"
+            + "\nOK\n(nil)\n");
         (await node.TalkAsync("INFO errorstats\n")).ShouldContain("errorstat_NOQUORUM:count=1");
     }
 

@@ -173,7 +173,8 @@ public sealed class Sequencer
         var names = Answering(level)
             .Select(static voter => voter.Name).Order(StringComparer.Ordinal).DefaultIfEmpty("none");
         var pending = _electorate.Pending is { } reason ? $"; {reason}" : "";
-        return $"{Needed(level)} of {_electorate.Size} voters, got: {string.Join(", ", names)}{pending}";
+        return $"{Needed(level)} of {_electorate.Size} voters, got: {string.Join(", ", names)}{pending}"
+            + DescribeUnjoined(level);
     }
 
     /// <summary>Why a request has waited although enough voters answer, for an error; null if too few do.</summary>
@@ -197,6 +198,16 @@ public sealed class Sequencer
         var isInRound = _proposer.Open is not null || (level == ConsistencyLevel.All && HasTerm);
         var alive = _electorate.Voters.Where(IsAlive);
         return isInRound ? alive.Where(_proposer.HasAcknowledged) : alive.Where(_electorate.HasInstalled);
+    }
+
+    // Waiting for absent voters does not help if too few have ever joined.
+    private string DescribeUnjoined(ConsistencyLevel level)
+    {
+        var joined = _context.Registry.VotingNodes;
+        if (joined == 0 || joined >= Needed(level))
+            return "";
+        return $"; only {joined} of {_electorate.Size} expected voters {(joined == 1 ? "has" : "have")} joined: "
+            + $"connect the other nodes or, if there are none, restart with kv.consistency.voters = {joined}";
     }
 
     private int Needed(ConsistencyLevel level) =>

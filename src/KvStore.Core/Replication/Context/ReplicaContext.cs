@@ -124,13 +124,13 @@ internal sealed class ReplicaContext
     /// <summary>The registered replicas. Written by <see cref="Registrations"/>.</summary>
     public ReplicaRegistry Registry { get; set; } = ReplicaRegistry.Empty;
 
-    /// <summary>True if the seeds do not count as voters. Written by <see cref="VoterSetting"/>.</summary>
-    public bool IgnoresSeeds { get; set; }
+    /// <summary>The number of seeds that count as voters. Written by <see cref="VoterSetting"/>.</summary>
+    public int? OwnSeeds { get; set; }
 
     /// <summary>The database's <see cref="VoterFloor"/>, or the configured one until that is stored.</summary>
     public int LeastVoters => Registry.Floor.Voters is > 0 and var stored
         ? stored
-        : Math.Max(Settings.LeastVoters, IgnoresSeeds ? 0 : Settings.SeededVoters ?? 0);
+        : Math.Max(Settings.LeastVoters, OwnSeeds ?? Settings.SeededVoters ?? 0);
 
     /// <summary>The writes of other groups on which the mutations that leave now may depend.</summary>
     public ForeignWrites ForeignWrites => field ??= new(this);

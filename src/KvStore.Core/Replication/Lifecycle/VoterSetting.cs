@@ -6,9 +6,11 @@ namespace KvStore.Core.Replication.Lifecycle;
 /// </summary>
 internal sealed class VoterSetting(ReplicaContext context, Peers peers, Tail tail, Rebuild rebuild, Groups groups)
 {
-    // Seeds may be of any group.
-    private bool HasForeignSeeds => context.Settings is { SeededVoters: > 1, Group.ReplicationFactor: 0 }
-        && groups.Directory.HasOtherGroups;
+    // A seed counts until it has shown itself in another group. A replication factor gives the group's size instead.
+    private int ForeignSeeds =>
+        context.Settings is { SeededVoters: > 1, Group.ReplicationFactor: 0 } ? groups.Directory.ForeignSeeds.Count : 0;
+
+    private int OwnSeeds => Math.Max(1, (context.Settings.SeededVoters ?? 0) - ForeignSeeds);
 
     private bool IsNewDatabase
     {
@@ -32,16 +34,17 @@ internal sealed class VoterSetting(ReplicaContext context, Peers peers, Tail tai
         var (registry, settings) = (peers.Registry, context.Settings);
         var (floor, version) = registry.Floor;
         if (floor == 0)
-            context.IgnoresSeeds = HasForeignSeeds || !IsNewDatabase;
+            context.OwnSeeds = IsNewDatabase ? OwnSeeds : 0;
         if (!ServesAsVoter || !context.Has(Capability.VoterFloor))
             return null;
         if (floor == 0)
             return registry.WithFloor(new VoterFloor(context.LeastVoters, Version: 1));
         var isAuto = settings is { LeastVoters: 1, SeededVoters: not null };
-        if (isAuto && !HasForeignSeeds)
+        if (isAuto && ForeignSeeds == 0)
             return null;
+        var wanted = isAuto ? Math.Min(OwnSeeds, floor) : settings.LeastVoters;
         var voters = registry.VotingNodes;
-        var next = Math.Clamp(settings.LeastVoters, Math.Min(floor, voters), Math.Max(floor, voters));
+        var next = Math.Clamp(wanted, Math.Min(floor, voters), Math.Max(floor, voters));
         return next == floor ? null : registry.WithFloor(new VoterFloor(next, version + 1));
     }
 }

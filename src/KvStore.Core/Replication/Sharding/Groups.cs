@@ -178,6 +178,14 @@ public sealed class Groups
         Settle();
     }
 
+    /// <summary>A seed is a member of a group. Call it before <see cref="MemberUp"/>.</summary>
+    public void SeedUp(string address, string group)
+    {
+        // A spare may yet join this group.
+        if (group != Name && group != SlotMap.SpareGroup)
+            _directory.ForeignSeeds.Add(address);
+    }
+
     /// <summary>
     /// Delays this replica's acknowledgement of a fence, or ends that delay. Meanwhile a command that began before
     /// the fence may go on writing to the fenced ranges.

@@ -13,6 +13,9 @@ internal sealed class NodeDirectory(ReplicaContext context, Peers peers)
     /// <summary>Milliseconds in which this replica was running. Its own pauses are not a peer's silence.</summary>
     public long RunningMs { get; private set; }
 
+    /// <summary>The addresses of the seeds that have been members of other groups.</summary>
+    public HashSet<string> ForeignSeeds { get; } = new(StringComparer.Ordinal);
+
     public bool HasOtherGroups => _foreign.Values.Any(static member => member.Group != SlotMap.SpareGroup);
 
     public IEnumerable<NodeHeartbeat> Others => _heartbeats.Values;

@@ -64,6 +64,23 @@ public sealed class VoterFloorTests
         stage.Client.Set(stage.N1, "k", "v").ShouldBe("OK");
     }
 
+    [Theory]
+    [InlineData("g2", 3, "NOQUORUM")]
+    [InlineData("g2 g2 g3 g3", 1, "OK")]
+    [InlineData("g1 g1 g2 g2", 3, "NOQUORUM")]
+    public void Only_the_seeds_that_are_seen_in_other_groups_do_not_count(string groups, int voters, string reply)
+    {
+        var seen = groups.Split(' ');
+        using var stage = new ConsensusStage(1, new() { SeededVoters = voters + seen.Count(static g => g != "g1") });
+
+        foreach (var (number, group) in seen.Index())
+            stage.Cluster.Turn(stage.N1, r => r.Groups.SeedUp($"seed{number}", group));
+        stage.Cluster.Run(2_000);
+
+        stage.N1.Administration.LeastVoters.ShouldBe(voters);
+        stage.Client.Set(stage.N1, "k", "v").ShouldStartWith(reply);
+    }
+
     [Fact]
     public void Seeds_do_not_count_in_a_database_of_the_last_release()
     {
