@@ -78,7 +78,7 @@ public sealed partial class Replica
             case IndexAnswer answer when _stream.Origins.Boundaries.Fences(answer.Update.Replica):
                 break;
             case UsersUpdate or IndexUpdate or IndexRequest or IndexAnswer:
-                Definitions.Receive(message);
+                RouteToDefinitions(message);
                 break;
             case DiskReport or ReachReport or StillBusy:
                 Health.Receive(message);
@@ -93,6 +93,13 @@ public sealed partial class Replica
                 Repair(message);
                 break;
         }
+    }
+
+    private void RouteToDefinitions(PeerMessage message)
+    {
+        var indexes = (message as IndexAnswer)?.Update ?? message as IndexUpdate;
+        var isCurrentElsewhere = indexes is not null && Groups.Directory.IsCurrentElsewhere(indexes.Replica);
+        Definitions.Receive(message, isCurrentElsewhere);
     }
 
     private void RouteToData(PeerMessage message)

@@ -30,7 +30,7 @@ public sealed class Definitions
     private DefinitionSet? _drafted;
 
     internal Definitions(ReplicaContext context, Peers peers) =>
-        (_context, _peers, _outbox, _pulls) = (context, peers, new(context, peers), new(context));
+        (_context, _peers, _outbox, _pulls, Drops) = (context, peers, new(context, peers), new(context), new(context));
 
     /// <summary>The definitions; another instance after each change.</summary>
     public DefinitionSet Current
@@ -69,8 +69,10 @@ public sealed class Definitions
     /// <summary>True if this process has started on a damaged folder.</summary>
     internal bool IsDamaged { get; set; }
 
+    internal IndexDrops Drops { get; }
+
     /// <summary>The message that carries the definitions between groups.</summary>
-    internal MapUpdate WithMap => _outbox.WithMap(Current);
+    internal MapUpdate WithMap => _outbox.WithMap(Drops.Shareable(Current));
 
     /// <summary>True while this replica must not begin to serve, because it is still fetching indexes.</summary>
     internal bool AwaitsIndexes => _pulls.IsCatchingUp;
@@ -166,16 +168,18 @@ public sealed class Definitions
     }
 
     /// <summary>Takes in a peer's definitions, or its request for them.</summary>
-    internal void Receive(PeerMessage message)
+    /// <param name="message">The message.</param>
+    /// <param name="isCurrentElsewhere">Whether its sender is of another group, which has not forgotten it.</param>
+    internal void Receive(PeerMessage message, bool isCurrentElsewhere)
     {
         if (message is UsersUpdate head)
             OnUpdate(head);
         else if (message is IndexUpdate update)
-            TryMerge(update, isPassedOn: _context.Stage.IsServing);
-        else if (message is IndexAnswer answer && TryMerge(answer.Update, isPassedOn: false))
+            TryMerge(update, isCurrentElsewhere, isPassedOn: _context.Stage.IsServing);
+        else if (message is IndexAnswer answer && TryMerge(answer.Update, isCurrentElsewhere, isPassedOn: false))
             _pulls.Continue(answer, Current.IndexTree);
         else if (message is IndexRequest request && Current.IsSplit && (HasMap || _context.Stage.IsComplete))
-            _pulls.Answer(request, MayRevokeIndexChanges ? IndexTree.Empty : Current.IndexTree);
+            _pulls.Answer(request, MayRevokeIndexChanges ? IndexTree.Empty : Drops.Shareable(Current).IndexTree);
     }
 
     /// <summary>Fetches the indexes that belong to a head, unless it contains them.</summary>
@@ -187,6 +191,10 @@ public sealed class Definitions
 
     /// <summary>Merges the definitions of another node of this cluster.</summary>
     internal void Merge(DefinitionSet theirs) => Set(Current.Merge(theirs));
+
+    /// <summary>Merges the head that a node has sent.</summary>
+    internal void MergeFrom(IncarnationId sender, DefinitionSet head, bool isCurrentElsewhere) =>
+        Merge(Drops.AreTakenFrom(sender, isCurrentElsewhere) ? head : head.WithoutIndexDrops());
 
     /// <summary>Until <see cref="EndDraft"/>, changes are neither logged, sent nor reported.</summary>
     internal void BeginDraft() => _drafted = Current;
@@ -261,7 +269,7 @@ public sealed class Definitions
         // A returning replica makes no set-aside backup of its libraries, also if its writes are not merged.
         if (_context.Stage is { IsComplete: true } or { HasUnmergedWrites: true } or { IsRestOnPeers: true })
         {
-            Merge(MayDrop(update.Replica) ? theirs : theirs.WithoutIndexDrops());
+            MergeFrom(update.Replica, theirs, isCurrentElsewhere: false);
         }
         else if (_joined == database)
         {
@@ -277,7 +285,7 @@ public sealed class Definitions
     }
 
     // What is news here is passed on, because its sender may have failed before it reached all nodes.
-    private bool TryMerge(IndexUpdate update, bool isPassedOn)
+    private bool TryMerge(IndexUpdate update, bool isCurrentElsewhere, bool isPassedOn)
     {
         var hasMap = update.Lineage != 0;
         if (_context.Stage.IsRecovering
@@ -286,7 +294,8 @@ public sealed class Definitions
         // A replica that has not joined any database yet hears them all.
         if (!hasMap && _peers.Find(update.Replica)!.Generation != _joined.Generation)
             _joined = default;
-        var changes = hasMap || MayDrop(update.Replica) ? update.Changes : update.Changes.WithoutDeletions();
+        var mayDrop = Drops.AreTakenFrom(update.Replica, isCurrentElsewhere);
+        var changes = mayDrop ? update.Changes : update.Changes.WithoutDeletions();
         Set(Current.Split().Merge(changes), isAnnounced: isPassedOn);
         return true;
     }
@@ -302,9 +311,6 @@ public sealed class Definitions
             return null;
         return _peers.Find(sender) is { } peer && !_peers.HasDivergentHistory(peer) ? peer : null;
     }
-
-    // A forgotten replica's drops may belong to a flush. It sends those that it keeps once it has registered again.
-    private bool MayDrop(IncarnationId sender) => _peers.Registry.IsCurrent(sender);
 
     private string? PutWithin(
         DefinitionKind kind, string noun, int maxCount, int maxBytes, IReadOnlyList<(string Name, string Text)> changes)

@@ -59,6 +59,9 @@ internal sealed class Rebuild(
         IsOnPeers = isRestOnPeers;
         if (context.Stage.Truncation is { } unfinished)
             stream.Definitions.RevokeIndexChanges(unfinished.End.Clock, donor: null);
+        // Without held writes, nothing tells whether the peers have the flush. If so, they have its drops too.
+        if (!isRestOnPeers && contents.Keyspace.FlushVersion != default)
+            definitions.RevokeIndexDrops();
         context.Stage.Rebuild();
         if (setsAside)
             context.Stage.BeginSetAside();

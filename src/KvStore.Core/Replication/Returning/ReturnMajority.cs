@@ -1,3 +1,5 @@
+using KvStore.Core.Versioning;
+
 namespace KvStore.Core.Replication.Returning;
 
 /// <summary>
@@ -47,6 +49,10 @@ internal sealed class ReturnMajority(ReplicaContext context, Peers peers, Origin
             return OriginMark.ClosedClock;
         return Math.Max(context.Watermark.Clock, clocks[Math.Min(voters.Count() / 2, clocks.Count - 1)]);
     }
+
+    /// <summary>Whether a majority could forget this replica without having a write.</summary>
+    public bool MayLack(VersionStamp write) =>
+        write.Clock > context.Watermark.Clock && write.Clock > ReplicatedClock(write.Incarnation);
 
     private ulong AppliedClock(RegisteredReplica voter, IncarnationId origin)
     {

@@ -16,6 +16,7 @@ public sealed class Returns
 {
     private readonly ReplicaContext _context;
     private readonly Contents _contents;
+    private readonly IndexDrops _drops;
     private readonly ReturnMajority _majority;
     private readonly WriteHolder _holder;
     private readonly MergePacer _pacer;
@@ -29,7 +30,7 @@ public sealed class Returns
         ColdTier tier,
         Rebuild rebuild)
     {
-        (_context, _contents) = (context, contents);
+        (_context, _contents, _drops) = (context, contents, stream.Definitions.Drops);
         Held = new(context, new(context, tier), contents.LoadLimit);
         Rebuild = rebuild;
         _majority = new(context, peers, stream.Origins);
@@ -91,6 +92,7 @@ public sealed class Returns
             Abandon(MergeObstacle.Memory);
         var loggedBytes = Held.Unmerged is { Pages.IsCold: true } cold ? cold.Bytes : 0;
         _contents.LoadLimit.UnmergedBytes = Math.Max(0, loggedBytes - _pacer.MergedBytes);
+        _drops.IsFlushRevocable = _context.Stage.IsRecovering || _majority.MayLack(_contents.Keyspace.FlushVersion);
         if (_context.Stage.IsServing && _contents.RenewalHistory.Notes.Count > 0)
             _contents.RenewalHistory.DropReplicated(_majority.ReplicatedClock);
     }

@@ -52,7 +52,7 @@ internal sealed class DefinitionExchange(
     {
         if (update.Definitions is not { } theirs || !IsExchanging(update.Map.Lineage))
             return;
-        definitions.Merge(theirs);
+        definitions.MergeFrom(update.Replica, theirs, directory.IsCurrentElsewhere(update.Replica));
         definitions.PullIndexes(update.Replica, theirs);
         _hasHeardServingNode |= directory.Find(update.Replica)?.Is(NodeTraits.Serving) == true;
     }

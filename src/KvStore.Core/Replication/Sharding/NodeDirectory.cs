@@ -39,6 +39,18 @@ internal sealed class NodeDirectory(ReplicaContext context, Peers peers)
 
     public NodeHeartbeat? Find(IncarnationId node) => _heartbeats.GetValueOrDefault(node);
 
+    /// <summary>
+    /// Whether a node is of another group, and no heartbeats suggest that this has forgotten it. A forgotten node
+    /// counts more replicas than most of its peers do.
+    /// </summary>
+    public bool IsCurrentElsewhere(IncarnationId node)
+    {
+        if (Find(node) is not { } own || own.Group == context.Settings.Group.Name)
+            return false;
+        var others = Heard.Where(n => n != own && n.Group == own.Group && n.Is(NodeTraits.Serving)).ToList();
+        return 2 * others.Count(other => other.Registered < own.Registered) <= others.Count;
+    }
+
     /// <summary>The group whose commit origin this is; null for any other origin.</summary>
     public string? GroupOfCommits(IncarnationId origin) =>
         Others.FirstOrDefault(node => IncarnationId.OfCommits(node.Generation) == origin)?.Group;
