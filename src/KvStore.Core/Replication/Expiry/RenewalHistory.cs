@@ -18,7 +18,7 @@ internal sealed class RenewalHistory(ReplicaContext context, Keyspace keyspace, 
     public const int MaxConsecutiveNotes = 128 * 1024;
 
     /// <summary>24 MiB. Further renewals are not noted.</summary>
-    private const int MaxNotes = 512 * 1024;
+    public const int MaxNotes = 512 * 1024;
 
     /// <summary>Also how many notes are dropped before the log is told, so that light traffic logs nothing.</summary>
     private const int NotesPerItem = 1024;
@@ -40,7 +40,7 @@ internal sealed class RenewalHistory(ReplicaContext context, Keyspace keyspace, 
 
     public static ulong HashOf(ReadOnlySpan<byte> name) => ContentHash.OfValue(name);
 
-    /// <summary>Precedes this replica's write of an expiry entry, or of a field's deadline entry.</summary>
+    /// <summary>Precedes this replica's write of a key's or field's deadline entry, outside a rewrite.</summary>
     public void Note(ReadOnlySpan<byte> name, VersionStamp version)
     {
         if (Describe(name, version) is { } note)
@@ -114,7 +114,8 @@ internal sealed class RenewalHistory(ReplicaContext context, Keyspace keyspace, 
             _notes.Enqueue(note);
     }
 
-    // After a gap in a stream, the author has replaced a deadline that this replica has not seen.
+    // After a gap in a stream, the author has replaced a deadline that this replica has not seen. The end of a rewrite
+    // always looks like that, because only the notes of its author tell which values are copies.
     private void NoteReceived(in EntryRecord record)
     {
         if (record.Kind < RecordKind.Flush && Describe(record.Key, record.Version) is { } note

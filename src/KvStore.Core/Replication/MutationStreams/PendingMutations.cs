@@ -97,13 +97,15 @@ internal sealed class PendingMutations(IncarnationId origin)
             if (record.IsRun && keyspace.TryGet(StorageKey.Parse(record.Key).Owner.ToArray(), out var own)
                 && own.Version > record.Version)
                 continue;
+            var known = replaced.Remove(record.Key, out _, out var first) && !record.EndsRewrite
+                ? first
+                : record.Replaced;
             if (record.Kind == RecordKind.Value
                 && !(keyspace.TryGet(record.Key, out var entry) && entry.Version == record.Version))
             {
-                replaced.TryAdd(record.Key, record.Replaced);
+                replaced.TryAdd(record.Key, known);
                 continue;
             }
-            var known = replaced.Remove(record.Key, out _, out var first) ? first : record.Replaced;
             kept.Add(new(record.Kind, record.Version, known, record.ExpiresAtMs, record.Key, record.Value), origin);
         }
         Last -= Count - kept.Count;

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using KvStore.Core.Memory;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
@@ -17,7 +18,8 @@ namespace KvStore.Core.Replication.Returning;
 //
 // A replay derives the notes from the mutations, and a snapshot stores them (RenewalsItem). A renewal that writes the
 // values again notes and logs each copy, so that the copy does not count as a new value. Only its own node knows that,
-// and only if all those notes fit.
+// and only if all those notes fit. But the copies are always followed by a deadline entry, which no replica notes. So
+// a value whose next renewal has no note may be a copy, and is restored like a key that may have expired.
 //
 // A restored key may have been deleted before its deadline after all. So every replica adds a possible conflict to its
 // journal for it (ConflictDetector).
@@ -41,11 +43,17 @@ internal enum Restoration
 /// <summary>The deadlines that the majority knew, of the keys and fields whose renewals it lacks.</summary>
 internal sealed class KnownDeadlines
 {
+    private static readonly Comparer<RenewalNote> ByVersion =
+        Comparer<RenewalNote>.Create(static (one, other) => one.Version.CompareTo(other.Version));
+
     // By name: the first unseen renewal of the latest deadline or value that the majority has seen.
     private readonly Dictionary<ulong, RenewalNote> _first = [];
 
     // The unseen versions that derive from a seen one by renewals alone.
     private readonly HashSet<(ulong NameHash, VersionStamp Version)> _derived = [];
+
+    // By name: the unseen renewals, in the order of their versions.
+    private readonly Dictionary<ulong, List<RenewalNote>> _renewals = [];
     private readonly Cutoffs _cutoffs;
 
     public KnownDeadlines(RenewalHistory history, Cutoffs cutoffs)
@@ -53,6 +61,7 @@ internal sealed class KnownDeadlines
         _cutoffs = cutoffs;
         foreach (var note in history.Notes.Where(n => cutoffs.IsUnseen(n.Version)).OrderBy(static n => n.Version))
         {
+            (CollectionsMarshal.GetValueRefOrAddDefault(_renewals, note.NameHash, out _) ??= new(1)).Add(note);
             var isFirst = !cutoffs.IsUnseen(note.Replaced);
             if (isFirst)
                 KeepIfLatest(note);
@@ -66,19 +75,28 @@ internal sealed class KnownDeadlines
     public bool IsNew(in HeldWrite write) =>
         _cutoffs.IsUnseen(write.Version) && !_derived.Contains((RenewalHistory.HashOf(write.Name.Span), write.Version));
 
-    /// <summary>Whether any value is held only for a renewal. A changed chunk is a write of its whole string.</summary>
+    /// <summary>Whether a value that counts as new may be a copy, because no note tells how it was renewed.</summary>
+    public bool MayBeCopy(in HeldWrite write)
+    {
+        var name = StorageKey.Parse(write.Name.Span);
+        return HasUnnotedRenewal(write.Version, name.Expiry, write.Key)
+            || HasUnnotedRenewal(write.Version, name.As(KeyTypes.FieldDeadline), write.Field);
+    }
+
+    /// <summary>Whether any value may be held only for a renewal. A changed chunk is a write of its string.</summary>
     public bool HasOnlyRenewedValue(IEnumerable<HeldWrite> writes)
     {
         var isChanged = new Dictionary<byte[], bool>(BytesComparer.Instance);
         foreach (var write in writes.Where(static write => write.Kind == EntryKind.Value))
         {
             var name = StorageKey.Parse(write.Name.Span);
+            var isWritten = IsNew(write) && !MayBeCopy(write);
             if (name.Collection == KeyType.Chunks)
             {
                 var key = name.Owner.ToArray();
-                isChanged[key] = isChanged.GetValueOrDefault(key) || IsNew(write);
+                isChanged[key] = isChanged.GetValueOrDefault(key) || isWritten;
             }
-            else if (!IsNew(write))
+            else if (!isWritten)
             {
                 return true;
             }
@@ -95,6 +113,18 @@ internal sealed class KnownDeadlines
         if (!_first.TryGetValue(RenewalHistory.HashOf(entry.ToArray()), out var known))
             return Restoration.SetAside;
         return Deadline.HasPassed(known.DeadlineMs, nowMs) ? Restoration.Restored : Restoration.StaysAbsent;
+    }
+
+    // Only a renewal by the value's author counts: that of another node may have crossed a rewrite.
+    private bool HasUnnotedRenewal(VersionStamp value, StorageKey entry, Deadline held)
+    {
+        if (held.Version <= value)
+            return false;
+        if (!_renewals.TryGetValue(RenewalHistory.HashOf(entry.ToArray()), out var notes))
+            return true;
+        var found = notes.BinarySearch(new RenewalNote { Version = value }, ByVersion);
+        var next = notes.ElementAtOrDefault(found < 0 ? ~found : found + 1);
+        return next.Version.Incarnation != value.Incarnation || next.Replaced > value;
     }
 
     // Several renewals may each have replaced a version that the majority saw. It went by the latest of those versions.

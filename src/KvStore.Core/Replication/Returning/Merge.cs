@@ -133,10 +133,12 @@ internal sealed partial class Merge(
                 Delete(write);
             return;
         }
-        if (_known.IsNew(write))
-            WriteValue(write);
-        else
+        if (!_known.IsNew(write))
             RestoreOrSetAside(write);
+        else if (_known.MayBeCopy(write))
+            Restore(write);
+        else
+            WriteValue(write);
     }
 
     // The chunks of a string do not count, because later chunks win as a whole.

@@ -24,7 +24,7 @@ public sealed partial class ClientWrites
         using var rewrite = mayBeDropped ? _contents.RenewalHistory.NoteRewrite(field, NextStamp()) : null;
         if (mayBeDropped && _contents.Live.TryGet(field, out var entry))
             Set(field, entry.Value, entry.ExpiresAtMs);
-        WriteFieldDeadline(field, deadlineMs);
+        WriteFieldDeadline(field, deadlineMs, endsRewrite: rewrite is not null);
     }
 
     /// <summary>Writes an entry whose name may be that of an <see cref="ExpiringField"/>.</summary>
@@ -85,7 +85,9 @@ public sealed partial class ClientWrites
             WriteFieldDeadline(name, 0);
     }
 
-    private void WriteFieldDeadline(ReadOnlySpan<byte> field, long deadlineMs) => WriteDeadline(
-        StorageKey.Parse(field).As(KeyTypes.FieldDeadline).In(ref _expiry),
-        new EntryView(NextStamp(), deadlineMs == 0 ? EntryKind.Deleted : EntryKind.Value, deadlineMs, []));
+    private void WriteFieldDeadline(ReadOnlySpan<byte> field, long deadlineMs, bool endsRewrite = false) =>
+        WriteDeadline(
+            StorageKey.Parse(field).As(KeyTypes.FieldDeadline).In(ref _expiry),
+            new EntryView(NextStamp(), deadlineMs == 0 ? EntryKind.Deleted : EntryKind.Value, deadlineMs, []),
+            endsRewrite);
 }

@@ -187,15 +187,20 @@ public sealed partial class ClientWrites
         if (isString && mustRewrite)
         {
             Set(key, entry.Value, expiresAtMs);
-            return true;
+            // The copy has the deadline. The expiry entry only shows a return that it may be a copy.
+            if (rewrite is null)
+                return true;
         }
-        if (mustRewrite)
+        else if (mustRewrite)
+        {
             RewriteMembers(key, type, expiresAtMs);
+        }
         WriteExpiry(
             key,
             isString
                 ? new(VersionStamp.None, expiresAtMs, 0, 0)
-                : _contents.Expiry.Planner.Renewal(key, expiresAtMs, mustRewrite));
+                : _contents.Expiry.Planner.Renewal(key, expiresAtMs, mustRewrite),
+            endsRewrite: rewrite is not null);
         return true;
     }
 
@@ -299,17 +304,19 @@ public sealed partial class ClientWrites
             Set(chunk, value, expiresAtMs);
     }
 
-    private void WriteExpiry(ReadOnlySpan<byte> key, in ExpiryRule rule)
+    private void WriteExpiry(ReadOnlySpan<byte> key, in ExpiryRule rule, bool endsRewrite = false)
     {
         var value = rule.Write(stackalloc byte[ExpiryRule.MaxValueBytes]);
         var name = StorageKey.Parse(key).Expiry.In(ref _expiry);
-        WriteDeadline(name, new EntryView(NextStamp(), EntryKind.Value, rule.DeadlineMs, value));
+        WriteDeadline(name, new EntryView(NextStamp(), EntryKind.Value, rule.DeadlineMs, value), endsRewrite);
     }
 
-    private void WriteDeadline(ReadOnlySpan<byte> name, in EntryView entry)
+    private void WriteDeadline(ReadOnlySpan<byte> name, in EntryView entry, bool endsRewrite)
     {
-        _contents.RenewalHistory.Note(name, entry.Version);
-        Write(name, entry);
+        if (!endsRewrite)
+            _contents.RenewalHistory.Note(name, entry.Version);
+        ThrowUnlessApplied(_contents.Write(name, entry, out var replaced, out var stored), entry.Version);
+        Publish(name, stored, endsRewrite ? EntryRecord.RewriteMark(entry.Version) : replaced);
     }
 
     private void Write(ReadOnlySpan<byte> key, in EntryView entry)

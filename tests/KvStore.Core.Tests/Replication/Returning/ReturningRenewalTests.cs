@@ -6,6 +6,7 @@ using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Core.TestKit;
 using KvStore.Core.Tests.Replication.Forgetting;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Tests.Replication.Returning;
 
@@ -71,7 +72,7 @@ public sealed class ReturningRenewalTests : IDisposable
     [InlineData("cut renew persist renew persist diverge restart")]
     public void A_value_that_PERSIST_writes_again_to_escape_eviction_is_not_a_new_write(string steps)
     {
-        Run(new(memoryBytes: 1 << 30, with: static s => s with { Eviction = EvictionPolicy.VolatileTtl }), steps);
+        Run(Evicting(), steps);
 
         ShouldHaveRestoredTheExpired();
     }
@@ -118,19 +119,57 @@ public sealed class ReturningRenewalTests : IDisposable
         _alone.Returns.Held.Last!.Obstacle.ShouldBe(expected);
     }
 
-    // A known fault in guarantees.md.
-    [Fact]
-    public void Without_its_note_a_value_that_PERSIST_writes_again_counts_as_new()
+    [Theory]
+    [InlineData(3, ProtocolVersion.LastingFaults, "cut persist diverge restart")]
+    [InlineData(3, ProtocolVersion.LastingFaults, "cut renew persist renew diverge restart")]
+    [InlineData(3, ProtocolVersion.LastingFaults, "cut persist snapshot diverge restart")]
+    [InlineData(3, 0, "cut fill persist diverge")]
+    [InlineData(5, 0, "cut persist-at-peer diverge")]
+    [InlineData(5, 0, "cut compacted-persist-at-peer diverge")]
+    [InlineData(5, 0, "cut renew persist-at-peer renew persist diverge restart")]
+    public void Without_its_note_a_value_that_PERSIST_writes_again_is_listed(int replicas, int protocol, string steps)
     {
-        Run(
-            new(memoryBytes: 1 << 30, with: static s =>
-                s with { Eviction = EvictionPolicy.VolatileTtl, ProtocolLimit = ProtocolVersion.LastingFaults }),
-            "cut persist diverge restart");
+        Run(Evicting(replicas, protocol), steps);
 
         Present().ShouldContain(new Subject(KeyType.None, HourMs));
+        ShouldListThePresent();
+    }
+
+    [Theory]
+    [InlineData(3, "cut recreate diverge")]
+    [InlineData(3, "cut recreate renew snapshot diverge restart")]
+    [InlineData(5, "cut recreate-at-peer diverge")]
+    public void A_new_value_that_was_renewed_is_not_listed(int replicas, string steps)
+    {
+        Run(Evicting(replicas), steps);
+
+        Present().ShouldBe(Subjects);
+        Cluster.Replicas.ShouldAllBe(static replica => replica.Status.Conflicts.Count == 0);
+    }
+
+    [Fact]
+    public void A_field_that_a_peer_writes_again_after_a_clock_error_is_listed()
+    {
+        Run(new(replicas: 5), "cut persist-field-after-clock-error diverge");
+
+        Present().ShouldBe([new Subject(Field, HourMs)]);
+        ShouldListThePresent();
+    }
+
+    [Fact]
+    public void An_unmerged_return_is_uncertain_if_a_peer_may_have_written_a_value_again()
+    {
+        Run(Evicting(replicas: 5, merges: false), "cut persist-string-at-peer diverge");
+
+        _alone.Returns.Held.Last!.Obstacle.ShouldBe(MergeObstacle.UnknownCutoff);
     }
 
     public void Dispose() => _stage.Dispose();
+
+    private static AbsenceStage Evicting(int replicas = 3, int protocol = 0, bool merges = true) => new(
+        replicas,
+        memoryBytes: 1 << 30,
+        with: s => s with { Eviction = EvictionPolicy.VolatileTtl, ProtocolLimit = protocol, MergesOnReturn = merges });
 
     private void Run(AbsenceStage stage, string steps)
     {
@@ -156,9 +195,16 @@ public sealed class ReturningRenewalTests : IDisposable
         "delete-all" => () => Each(_stage.Nodes[0], static (r, s) => s.Delete(r)),
         "change-chunks" => () =>
             Each(_alone, static (r, s) => r.Writes.Set(s.Names[0], "2"u8), static s => s.Type == KeyType.Chunks),
-        "renew-at-peer" => RenewAtPeer,
+        "recreate" => () => Each(_alone, static (r, s) => s.Recreate(r)),
+        "renew-at-peer" => () => AtPeer(static (r, s) => s.Renew(r, r.NowMs + HourMs)),
+        "persist-at-peer" => () => AtPeer(static (r, s) => s.Renew(r, 0)),
+        "persist-string-at-peer" => () => AtPeer(static (r, s) => s.Renew(r, 0), new(KeyType.None, HourMs)),
+        "compacted-persist-at-peer" => () => AtPeer(PersistInCompactedTransaction),
+        "persist-field-after-clock-error" => PersistFieldAfterClockError,
+        "recreate-at-peer" => () => AtPeer(static (r, s) => s.Recreate(r)),
         "write" => () => _stage.Write(2, "new", "v"),
         "flood" => Flood,
+        "fill" => Fill,
         "diverge" => Diverge,
         "begin-snapshot" => () => Cluster.StepSnapshot(_alone),
         "snapshot" => Snapshot,
@@ -176,10 +222,35 @@ public sealed class ReturningRenewalTests : IDisposable
         Cluster.Run(1_000);
     }
 
-    private void RenewAtPeer()
+    private void AtPeer(Action<Replica, Subject> write, Subject? only = null)
     {
-        Each(_stage.Nodes[^2], static (r, s) => s.Renew(r, r.NowMs + HourMs));
+        Each(_stage.Nodes[^2], write, subject => only is null || subject == only);
         Cluster.Kill(_stage.Nodes[^2]);
+    }
+
+    // After the restart, the peer may have reported any time that its clock has shown.
+    private void PersistFieldAfterClockError()
+    {
+        var peer = _stage.Nodes[^2];
+        var later = new VersionStamp((ulong)(peer.NowMs + (2 * HourMs)) << HybridClock.CounterBits, peer.Incarnation);
+        Cluster.Turn(peer, r => r.Writes.DeleteAsOf("busy"u8, later));
+        Cluster.Run(1_000);
+        Cluster.Kill(peer);
+        peer = Cluster.Join(Cluster.StartAgain(peer.Incarnation));
+        Cluster.Run(5_000);
+        Each(peer, static (r, s) => s.Renew(r, 0), static s => s == new Subject(Field, HourMs));
+        Cluster.Kill(peer);
+    }
+
+    // A long transaction sends only the last of its mutations of each entry.
+    private static void PersistInCompactedTransaction(Replica replica, Subject subject)
+    {
+        replica.Scope.BeginTransaction();
+        subject.Renew(replica, replica.NowMs + HourMs);
+        subject.Renew(replica, 0);
+        replica.Writes.Set("busy"u8, new byte[replica.Administration.Settings.LongestMessageBytes]);
+        replica.Writes.Delete("busy"u8);
+        replica.Scope.EndTransaction();
     }
 
     private void Flood()
@@ -191,6 +262,17 @@ public sealed class ReturningRenewalTests : IDisposable
         });
         Cluster.Run(2_000);
     }
+
+    // Each rewrite takes two notes.
+    private void Fill() => Cluster.Turn(_alone, static r =>
+    {
+        for (var i = 0; i < RenewalHistory.MaxNotes / 2; i++)
+        {
+            r.Writes.Set("busy"u8, "v"u8, r.NowMs + HourMs);
+            r.Writes.SetExpiry("busy"u8, 0);
+        }
+        r.Writes.Delete("busy"u8);
+    });
 
     private void Diverge()
     {
@@ -266,6 +348,12 @@ public sealed class ReturningRenewalTests : IDisposable
                 replica.Writes.Set(AbsenceStage.Field(ToString(), "lasting"), "1"u8);
             if (LifeMs != 0 && ownMs == 0)
                 Renew(replica, DeadlineMs(replica));
+        }
+
+        public void Recreate(Replica replica)
+        {
+            Array.ForEach(Names, name => replica.Writes.Set(name, "2"u8));
+            Renew(replica, replica.NowMs + HourMs);
         }
 
         public void Renew(Replica replica, long deadlineMs)

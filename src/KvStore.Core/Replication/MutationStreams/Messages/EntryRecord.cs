@@ -100,12 +100,19 @@ public readonly ref struct EntryRecord
     /// <summary>Whether it stands for the entries of a <see cref="Run"/>.</summary>
     public bool IsRun => Kind is RecordKind.ValueRun or RecordKind.DeletedRun;
 
+    /// <summary>Whether it is a deadline entry that follows the copies of its renewal.</summary>
+    internal bool EndsRewrite => Replaced.Incarnation == IncarnationId.None && Replaced.Clock != 0
+        && StorageKey.MayNameDeadline(Key);
+
     /// <summary>The members, if it <see cref="IsRun"/>.</summary>
     public MemberRun Run =>
         new(Key, new(Version, Kind == RecordKind.ValueRun ? EntryKind.Value : EntryKind.Deleted, ExpiresAtMs, Value));
 
     // The bytes between the head and the key, by the head's three flags.
     private static ReadOnlySpan<byte> NumberBytes => [8, 16, 24, 32, 16, 24, 32, 40];
+
+    /// <summary>The <see cref="Replaced"/> of a record that <see cref="EndsRewrite"/>. No write has it.</summary>
+    internal static VersionStamp RewriteMark(VersionStamp version) => version with { Incarnation = IncarnationId.None };
 
     /// <summary>The mutation of a run, with the newest version that any member has replaced.</summary>
     public static EntryRecord Of(scoped in MemberRun run, VersionStamp replaced) => new(
