@@ -100,6 +100,8 @@ public sealed class StoreNode
             opened?.Dispose();
             throw;
         }
+        if (disk is FileDisk { IdentityWarning: { } warning })
+            runtime.System.Log.Warning("{0}", warning);
         settings = settings with { Replica = settings.Replica with { Durable = disk is not null } };
         _runtime = runtime;
         _settings = settings;

@@ -132,6 +132,7 @@ public sealed class RedisFilesTests : IDisposable
     [Theory]
     [InlineData("import.unfinished/identity import.unfinished/log", "LOCK")]
     [InlineData("log import.committed/identity import.committed/snapshot", "LOCK identity log snapshot")]
+    [InlineData("import.committed/identity import.committed/identity.copy import.committed/log", "LOCK identity log")]
     [InlineData("identity log import.committed/LOCK", "LOCK identity log")]
     public void After_a_kill_the_folder_gets_the_whole_database_or_none(string before, string after)
     {

@@ -2,6 +2,7 @@ using System.Collections;
 using KvStore.Host.Configuration;
 using KvStore.Hosting.Configuration;
 using KvStore.Node;
+using KvStore.Node.Disk;
 
 namespace KvStore.Host.Local;
 
@@ -39,7 +40,7 @@ internal static class LocalFolder
         return folder;
     }
 
-    private static bool HasData(string folder) => File.Exists(Path.Combine(folder, "n1", "identity"));
+    private static bool HasData(string folder) => FolderIdentity.Exists(Path.Combine(folder, "n1"));
 
     private static string Set(string folder) => $"{Setting}=\"{NodeConfiguration.Escape(folder)}\"";
 

@@ -14,6 +14,12 @@ internal static class DamagedFiles
 
     private const string Unfinished = "damaged" + LogFormat.Unfinished;
 
+    /// <summary>
+    /// An empty file in each subfolder that was there when a later repair began. It identifies the current subfolder
+    /// even if the marker's contents are damaged.
+    /// </summary>
+    private const string Superseded = "superseded";
+
     /// <summary>An operator's choices when the node at this gateway asks about a possible loss.</summary>
     public static string Remedy(string gateway) =>
         "start any voter that is down. To go on with all readable records and the peers' data instead, "
@@ -40,6 +46,8 @@ internal static class DamagedFiles
         if (!File.Exists(disk.PathOf(KeepDamagedFiles.Marker)))
         {
             var next = NextPath(disk.Folder) ?? throw new IOException($"{MaxFolders} copies exist already.");
+            foreach (var earlier in List(disk.Folder))
+                Supersede(earlier);
             if (Directory.Exists(unfinished))
                 Directory.Delete(unfinished, recursive: true);
             FileSync.CreateFolder(unfinished);
@@ -61,22 +69,39 @@ internal static class DamagedFiles
     private static void Mark(FileDisk disk, string path) =>
         disk.WriteAtomically(KeepDamagedFiles.Marker, Encoding.UTF8.GetBytes(Path.GetFileName(path)));
 
+    private static void Supersede(string path)
+    {
+        var mark = Path.Combine(path, Superseded);
+        try
+        {
+            PrivateFiles.OpenHandle(mark, FileMode.OpenOrCreate, FileShare.ReadWrite).Dispose();
+            FileSync.SyncFolderOf(mark);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            // An intact marker suffices, so the repair goes on.
+        }
+    }
+
+    private static bool MayBeCurrent(string path) => !File.Exists(Path.Combine(path, Superseded));
+
     // Of two, either may be the newer, since an operator may have freed the first name in between.
-    private static string? OnlyPath(string folder) => List(folder) is [var only] ? only : null;
+    private static string? OnlyPath(string folder) =>
+        List(folder).Where(MayBeCurrent).ToList() is [var only] ? only : null;
 
     // The marker of release 0.4.0 is empty.
     private static string? MarkedPath(FileDisk disk)
     {
         var name = File.ReadAllText(disk.PathOf(KeepDamagedFiles.Marker));
-        return Paths(disk.Folder).FirstOrDefault(path => Path.GetFileName(path) == name);
+        return Paths(disk.Folder).Where(MayBeCurrent).FirstOrDefault(path => Path.GetFileName(path) == name);
     }
 
     private static IEnumerable<string> Paths(string folder) =>
         Enumerable.Range(1, MaxFolders).Select(number => Path.Combine(folder, $"damaged-{number}"));
 
     private static bool IsReadByRecovery(string name) =>
-        name == FolderIdentity.Name || LogFormat.TrySegment(name, out _) || LogFormat.TrySnapshot(name, out _)
-        || LogFormat.IsMarker(name);
+        name is FolderIdentity.Name or FolderIdentity.CopyName
+        || LogFormat.HasRecords(name) || LogFormat.IsMarker(name);
 
     private static void Duplicate(string from, string to, bool mayLink)
     {

@@ -71,6 +71,9 @@ public sealed partial class FileDisk : IRepairableDisk, IHistoryDisk
     /// <summary>Whether the folder had an identity before this process took it.</summary>
     internal bool WasUsed { get; }
 
+    /// <summary>For the node's log, which does not exist yet when the folder is identified; null for none.</summary>
+    internal string? IdentityWarning { get; private set; }
+
     internal bool IsBusy => _isBusy;
 
     /// <inheritdoc/>
@@ -175,7 +178,8 @@ public sealed partial class FileDisk : IRepairableDisk, IHistoryDisk
     /// <param name="fresh">Random: the replica id of a folder that has none.</param>
     /// <exception cref="DataFolderException">It can't be read or written, is damaged, or of a later
     /// version.</exception>
-    public FolderIdentity Identify(ReplicaId fresh) => FolderIdentity.ReadOrCreate(this, fresh, SlotMap.DefaultGroup);
+    public FolderIdentity Identify(ReplicaId fresh) =>
+        Mend(FolderIdentity.ReadOrCreate(this, fresh, SlotMap.DefaultGroup));
 
     /// <summary>Reads the identity of a folder of this group, or gives it one at its first start.</summary>
     /// <param name="fresh">The replica id for a new folder; random.</param>
@@ -186,6 +190,12 @@ public sealed partial class FileDisk : IRepairableDisk, IHistoryDisk
         RemovalMark.ThrowIfIn(Folder);
         var identity = FolderIdentity.ReadOrCreate(this, fresh, group);
         identity.ThrowIfNotOf(group, Folder);
+        return Mend(identity);
+    }
+
+    private FolderIdentity Mend(FolderIdentity identity)
+    {
+        IdentityWarning = identity.Mend(this) ?? IdentityWarning;
         return identity;
     }
 

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text;
 using KvStore.Core;
-using KvStore.Core.Log;
 using KvStore.Core.Log.Reading;
 using KvStore.Core.Replication.Messages;
 
@@ -20,7 +19,7 @@ namespace KvStore.Node.Disk;
 /// </summary>
 /// <param name="Replica">The replica's id, which every file of the folder carries.</param>
 /// <param name="IsNew">True when this start gave it: the folder has never been used.</param>
-public sealed record FolderIdentity(ReplicaId Replica, bool IsNew)
+public sealed partial record FolderIdentity(ReplicaId Replica, bool IsNew)
 {
     /// <summary>Of the folder's layout. A folder of a later one is refused.</summary>
     public const int Version = 2;
@@ -38,27 +37,27 @@ public sealed record FolderIdentity(ReplicaId Replica, bool IsNew)
     public string Group { get; init; } = SlotMap.DefaultGroup;
 
     /// <summary>Whether a folder has an identity; false if this user cannot look into it.</summary>
-    public static bool Exists(string folder) => File.Exists(Path.Combine(folder, Name));
+    public static bool Exists(string folder) => Locate(folder) is not null;
 
     /// <summary>When a folder got its identity, in UTC; null if it has none.</summary>
     public static DateTime? CreatedAt(string folder) =>
-        Exists(folder) ? File.GetLastWriteTimeUtc(Path.Combine(folder, Name)) : null;
+        Locate(folder) is { } path ? File.GetLastWriteTimeUtc(path) : null;
 
     /// <summary>Reads a folder's identity, and changes nothing; null if the folder has never been used.</summary>
-    /// <exception cref="DataFolderException">It is unreadable, missing, damaged or of a later version.</exception>
+    /// <exception cref="DataFolderException">
+    /// It is of a later version. Or it is unreadable, missing or damaged, and has no usable copy.
+    /// </exception>
     public static FolderIdentity? Find(string folder)
     {
         try
         {
-            var path = Path.Combine(folder, Name);
-            if (File.Exists(path))
-                return Read(folder, path);
-            var files = Directory.Exists(folder) ? Directory.GetFiles(folder) : [];
-            if (files.Select(static f => Path.GetFileName(f)).Order(StringComparer.Ordinal).FirstOrDefault(
-                static f => LogFormat.TrySegment(f, out _) || LogFormat.TrySnapshot(f, out _)) is { } file)
-                throw new DataFolderException(
-                    $"The data folder {folder} has {file} but no file 'identity': restore that file from a copy.");
-            return null;
+            if (File.Exists(Path.Combine(folder, Name)))
+                return ReadEither(folder);
+            // Without a log, a copy is only left over from a folder that was emptied.
+            if (LogFiles(folder).FirstOrDefault() is not { } file)
+                return null;
+            return FindCopy(folder) ?? throw new DataFolderException(
+                $"The data folder {folder} has {file} but no file 'identity': restore that file from a copy.");
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
@@ -72,7 +71,7 @@ public sealed record FolderIdentity(ReplicaId Replica, bool IsNew)
     /// <summary>Gives an identity to a folder that has a log but none.</summary>
     internal static void Adopt(FileDisk disk, ReplicaId writer, string group)
     {
-        if (!disk.Files.Contains(Name, StringComparer.Ordinal))
+        if (!Exists(disk.Folder))
             Write(disk, new(writer, IsNew: false) { Group = group });
     }
 
@@ -99,16 +98,18 @@ public sealed record FolderIdentity(ReplicaId Replica, bool IsNew)
         }
     }
 
-    private static FolderIdentity Read(string folder, string path)
+    // Null if the file is damaged.
+    private static FolderIdentity? Read(string folder, string name)
     {
+        var path = Path.Combine(folder, name);
         if (new FileInfo(path).Length > MaxBytes)
-            throw Damaged(folder);
+            return null;
         var lines = File.ReadAllText(path, Encoding.Latin1).Split('\n');
         if (lines.Length < LineCount
             || lines[0] != Title
             || !TryValue(lines[1], "version ", out var number)
             || !int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var version))
-            throw Damaged(folder);
+            return null;
         if (version > Version)
         {
             throw new DataFolderException(
@@ -116,16 +117,12 @@ public sealed record FolderIdentity(ReplicaId Replica, bool IsNew)
         }
         if (!TryValue(lines[2], "replica ", out var id)
             || !ulong.TryParse(id, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var replica))
-        {
-            throw Damaged(folder);
-        }
+            return null;
         var identity = new FolderIdentity(new ReplicaId(replica), IsNew: false)
         {
             Group = TryValue(lines[3], "group ", out var group) ? group.ToString() : SlotMap.DefaultGroup,
         };
-        return string.Join('\n', lines) == Encoding.ASCII.GetString(identity.Format())
-            ? identity
-            : throw Damaged(folder);
+        return string.Join('\n', lines) == Encoding.ASCII.GetString(identity.Format()) ? identity : null;
     }
 
     private static bool TryValue(string line, string name, out ReadOnlySpan<char> value)

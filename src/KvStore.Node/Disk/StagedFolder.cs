@@ -41,8 +41,11 @@ public static class StagedFolder
         FileSync.SyncFolderOf(committed.FullName);
         foreach (var file in committed.GetFiles().OrderBy(static file => file.Name == FolderIdentity.Name))
         {
-            if (file.Name == FolderLock.Name || File.Exists(disk.PathOf(FolderIdentity.Name)))
+            // The copy would give an identity to half a database. The start writes it again.
+            if (file.Name is FolderLock.Name or FolderIdentity.CopyName)
                 continue;
+            if (File.Exists(disk.PathOf(FolderIdentity.Name)))
+                break;
             file.MoveTo(disk.PathOf(file.Name), overwrite: true);
             FileSync.SyncFolderOf(file.FullName);
         }

@@ -26,8 +26,11 @@ internal sealed class MembersFile(FileDisk disk, Address self, IReadOnlyList<Add
         var path = disk.PathOf(Name);
         try
         {
-            string[] lines = File.Exists(path) ? [.. File.ReadLines(path).Take(1 + KnownMembers.MaxAddresses)] : [];
-            return lines.FirstOrDefault() == _header ? [.. lines.Skip(1).Select(Parse).OfType<Address>()] : [];
+            // A line without its line feed was cut, and may name another port.
+            var lines = File.Exists(path) ? File.ReadAllText(path).Split('\n')[..^1] : [];
+            return lines.FirstOrDefault() == _header
+                ? [.. lines.Skip(1).Take(KnownMembers.MaxAddresses).Select(Parse).OfType<Address>()]
+                : [];
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

@@ -260,10 +260,11 @@ public sealed class FileDiskTests : IDisposable
     }
 
     [Fact]
-    public void An_identity_with_any_byte_changed_or_cut_is_refused()
+    public void An_identity_without_a_copy_is_refused_with_any_byte_changed_or_cut()
     {
         using var disk = new FileDisk(_folder);
         disk.Identify(new(0x123456789ABCDEF0)).Replica.ShouldBe(new(0x123456789ABCDEF0));
+        File.Delete(Path.Combine(_folder, "identity.copy"));
         var path = Path.Combine(_folder, "identity");
         var bytes = File.ReadAllBytes(path);
         for (var i = 0; i < bytes.Length; i++)

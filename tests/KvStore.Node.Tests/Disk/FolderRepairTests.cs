@@ -84,6 +84,45 @@ public sealed class FolderRepairTests : NodeSpec
         start.KeptFiles.Count(static name => name == "identity").ShouldBe(found);
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("damag")]
+    [InlineData("\0\0\0\0\0\0\0\0\0")]
+    [InlineData("damaged-1")]
+    public async Task A_second_repair_goes_on_with_its_own_files_although_its_marker_is_damaged(string marker)
+    {
+        Directory.CreateDirectory(Path.Combine(_folder, "damaged-1"));
+        await InterruptAsync();
+        await File.WriteAllTextAsync(Path.Combine(_folder, KeepDamagedFiles.Marker), marker);
+
+        using var start = Start();
+
+        start.KeptFiles.ShouldContain("identity", StringComparer.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_damaged_marker_does_not_lead_to_the_files_of_an_earlier_repair()
+    {
+        var earlier = Directory.CreateDirectory(Path.Combine(_folder, "damaged-1"));
+        await File.WriteAllTextAsync(Path.Combine(earlier.FullName, "identity"), "");
+        await InterruptAsync();
+        Directory.Move(Path.Combine(_folder, "damaged-2"), Path.Combine(_folder, "moved"));
+        await File.WriteAllBytesAsync(Path.Combine(_folder, KeepDamagedFiles.Marker), new byte[9]);
+
+        Should.Throw<DataFolderException>(() => Start().Dispose()).Message.ShouldContain("Put it back");
+    }
+
+    [Fact]
+    public async Task The_kept_files_have_both_copies_of_the_identity()
+    {
+        await InterruptAsync();
+        var kept = Path.Combine(_folder, "damaged-1");
+
+        await File.WriteAllTextAsync(Path.Combine(kept, "identity"), "damaged");
+
+        FolderIdentity.Find(kept)!.Replica.ShouldBe(Own);
+    }
+
     [Fact]
     public async Task A_repair_whose_files_were_moved_before_the_merge_asks_for_them()
     {
@@ -182,12 +221,17 @@ public sealed class FolderRepairTests : NodeSpec
         return Contents(_folder);
     }
 
-    private async Task InterruptAndMoveAsync()
+    private async Task InterruptAsync()
     {
         await DamageAsync();
         using var start = Start();
         start.AcceptLoss();
         await start.CutLogAsync();
+    }
+
+    private async Task InterruptAndMoveAsync()
+    {
+        await InterruptAsync();
         Directory.Move(Path.Combine(_folder, "damaged-1"), Path.Combine(_folder, "moved"));
     }
 

@@ -24,6 +24,28 @@ public sealed class MembersFileTests : IDisposable
     }
 
     [Fact]
+    public void A_file_that_is_cut_or_overwritten_from_any_byte_gives_no_other_address()
+    {
+        Address[] members = [Node(25530), Node(25540)];
+        using (var first = new FileDisk(_folder.FullName))
+            new MembersFile(first, Node(2), [Node(1)]).Write(members);
+        using var disk = new FileDisk(_folder.FullName);
+        var (path, random) = (disk.PathOf(MembersFile.Name), new Random(1));
+        var intact = File.ReadAllBytes(path);
+
+        for (var length = 0; length < intact.Length; length++)
+        {
+            var garbage = new byte[intact.Length - length];
+            random.NextBytes(garbage);
+            foreach (var end in (byte[][])[[], new byte[garbage.Length], garbage])
+            {
+                File.WriteAllBytes(path, [.. intact[..length], .. end]);
+                new MembersFile(disk, Node(2), [Node(1)]).Read().ShouldBeSubsetOf(members);
+            }
+        }
+    }
+
+    [Fact]
     public void Seeds_that_a_placement_added_do_not_count_as_configured() => PlacedSeeds
         .Configured(ConfigurationFactory.ParseString($"{PlacedSeeds.Path} = [\"{Node(3)}\"]"), [Node(1), Node(3)])
         .ShouldBe([Node(1)]);

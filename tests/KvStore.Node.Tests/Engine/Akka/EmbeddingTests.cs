@@ -44,7 +44,7 @@ public sealed class EmbeddingTests : NodeSpec
         ShouldKeepDataAsync(async () =>
         {
             if (isOfEarlierRelease)
-                File.Delete(Path.Combine(_folder, "identity"));
+                Array.ForEach(Directory.GetFiles(_folder, "identity*"), File.Delete);
             return await StartAsync(CreateSystem(), new FileDisk(_folder));
         });
 
@@ -98,6 +98,21 @@ public sealed class EmbeddingTests : NodeSpec
         using var system = CreateSystem();
 
         await Should.ThrowAsync<DataFolderException>(() => StartAsync(system, disk: null, _folder));
+    }
+
+    [Fact]
+    public async Task A_node_that_restores_its_identity_warns_and_has_its_data()
+    {
+        await using (var first = NodeFixture.Of(await StartAsync(CreateSystem(), disk: null, _folder)))
+            await AwaitReplyAsync(first, "SET k kept\n", "OK\n");
+        await File.WriteAllTextAsync(Path.Combine(_folder, "identity"), "damaged");
+        var system = CreateSystem();
+        system.EventStream.Subscribe(TestActor, typeof(Warning));
+
+        await using var node = NodeFixture.Of(await StartAsync(system, disk: null, _folder));
+
+        await FishForMessageAsync<Warning>(static w => $"{w.Message}".Contains("was restored from 'identity.copy'"));
+        await AwaitReplyAsync(node, "GET k\n", "kept\n");
     }
 
     [Fact]
