@@ -33,6 +33,9 @@ internal sealed partial class FileContent
     /// <summary>Bytes, reserved ones included.</summary>
     public long Length { get; private set; }
 
+    /// <summary>The offset after the last byte that is not zero.</summary>
+    public long DataEnd => _bytes.EndOfData();
+
     /// <summary>The bits that were flipped in it.</summary>
     public List<DiskRot> Rots { get; } = [];
 

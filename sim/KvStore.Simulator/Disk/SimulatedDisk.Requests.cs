@@ -16,9 +16,6 @@ internal sealed partial class SimulatedDisk
     /// </summary>
     public void FailNextSync(string prefix = "") => _failingSync = prefix;
 
-    /// <summary>While this is set, the next write fails, and clears it.</summary>
-    public bool FailsNextWrite { get; set; }
-
     /// <summary>A file whose deletion fails; null for none.</summary>
     public string? Undeletable { get; set; }
 

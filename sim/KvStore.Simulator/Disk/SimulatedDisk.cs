@@ -141,11 +141,6 @@ internal sealed partial class SimulatedDisk
 
     internal void Write(FileContent content, long offset, ReadOnlySpan<byte> bytes)
     {
-        if (FailsNextWrite)
-        {
-            FailsNextWrite = false;
-            throw new IOException("Input/output error");
-        }
         var fitting = Fitting(content, offset, bytes.Length);
         if (_crashed is not null)
         {

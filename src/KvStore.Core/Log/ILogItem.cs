@@ -28,6 +28,10 @@ public interface ILogSink
     /// <param name="version">The format version of the file that has them.</param>
     /// <exception cref="FormatException">The bytes are not items.</exception>
     ItemCounts Apply(ReadOnlyMemory<byte> items, int version);
+
+    /// <summary>Whether it can go on with a snapshot's block, although those before it are unreadable.</summary>
+    /// <exception cref="FormatException">The bytes are not items.</exception>
+    bool TrySkipTo(ReadOnlyMemory<byte> items) => false;
 }
 
 /// <summary>What a recovery has taken in, for people.</summary>

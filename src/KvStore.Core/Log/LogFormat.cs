@@ -6,7 +6,7 @@ namespace KvStore.Core.Log;
 /// The files of a data folder and their limits.
 /// <code>
 ///   log-000000000001.kvl           a segment: header (LogHeader), records (LogRecord), zeros that are reserved
-///   current-000000000001-1048576   empty; names the segment being written and its size (SegmentMarker)
+///   current-000000000001-1048576   names the segment being written and its size (SegmentMarker, SyncedMark)
 ///   snapshot-000000000001.kvs      a snapshot: header, records of entries, an end record
 ///   snapshot-000000000001.kvs.tmp  one that was not completed; deleted at the next start
 /// </code>

@@ -21,8 +21,8 @@ public enum LogFileKind
 ///   replica     8   whose folder it is
 ///   before      8+8 a position of the log
 ///   boot        8   in which run of the machine's system the segment was begun; 0 for none
-///   zeros       8
-///   crc32c      4   of the 60 bytes before
+///   mark        8   VoteMark; zeros in a snapshot
+///   crc32c      4   of the 60 bytes before, with zeros for the mark
 /// </code>
 /// <c>before</c>, in a snapshot, is where the log that belongs to it begins to be replayed. In a segment it names the
 /// segment before it, 0 when the log begins here. Offset 0 says that the segment before it was sealed, in the same run
@@ -46,9 +46,13 @@ public readonly record struct LogHeader(
 
     private const int CrcAt = Size - sizeof(uint);
     private const int VersionAt = 8;
+    private const int NumberAt = 12;
 
     /// <summary>The format version of the file.</summary>
     public int Version { get; init; } = LogFormat.Version;
+
+    /// <summary>The segment's <see cref="VoteMark"/> when the header was read.</summary>
+    internal long MarkedEnd { get; private init; }
 
     /// <summary>The header's bytes.</summary>
     public byte[] ToArray()
@@ -56,7 +60,7 @@ public readonly record struct LogHeader(
         var bytes = new byte[Size];
         Magic(Kind).CopyTo(bytes);
         BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(VersionAt), Version);
-        BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(12), Number);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(NumberAt), Number);
         BinaryPrimitives.WriteUInt64LittleEndian(bytes.AsSpan(20), Replica.Value);
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(28), Before.Segment);
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(36), Before.Offset);
@@ -74,6 +78,28 @@ public readonly record struct LogHeader(
         ArgumentNullException.ThrowIfNull(file);
         Span<byte> bytes = stackalloc byte[Size];
         return TryParse(bytes[..file.Read(0, bytes)], file.Name, kind, number, replica, out header);
+    }
+
+    /// <summary>
+    /// As <see cref="TryRead"/>, but also returns null for another file's header, as after a misdirected write.
+    /// </summary>
+    /// <param name="file">The file.</param>
+    /// <param name="kind">Its kind, by its name.</param>
+    /// <param name="number">Its number, by its name.</param>
+    /// <param name="replica">The folder's owner.</param>
+    /// <param name="onMisplaced">Is shown that finding, and may throw it.</param>
+    internal static LogHeader? Read(
+        IDiskFile file, LogFileKind kind, long number, ReplicaId replica, Action<CorruptLogException> onMisplaced)
+    {
+        try
+        {
+            return TryRead(file, kind, number, replica, out var header) ? header : null;
+        }
+        catch (CorruptLogException error) when (error.Offset == NumberAt)
+        {
+            onMisplaced(error);
+            return null;
+        }
     }
 
     /// <summary>As <see cref="TryRead"/>, for the first bytes of a file. A null replica accepts any.</summary>
@@ -96,12 +122,16 @@ public readonly record struct LogHeader(
             return false;
         header = new LogHeader(
             kind,
-            BinaryPrimitives.ReadInt64LittleEndian(bytes[12..]),
+            BinaryPrimitives.ReadInt64LittleEndian(bytes[NumberAt..]),
             new ReplicaId(BinaryPrimitives.ReadUInt64LittleEndian(bytes[20..])),
             new LogPosition(
                 BinaryPrimitives.ReadInt64LittleEndian(bytes[28..]),
                 BinaryPrimitives.ReadInt64LittleEndian(bytes[36..])),
-            BinaryPrimitives.ReadUInt64LittleEndian(bytes[44..])) { Version = version };
+            BinaryPrimitives.ReadUInt64LittleEndian(bytes[44..]))
+        {
+            Version = version,
+            MarkedEnd = VoteMark.Read(bytes),
+        };
         if (replica is not null && header.Replica != replica)
         {
             throw new CorruptLogException(
@@ -113,7 +143,7 @@ public readonly record struct LogHeader(
         if (header.Number != number)
             throw new CorruptLogException(
                 name,
-                12,
+                NumberAt,
                 $"its header says number {header.Number}",
                 "The file was renamed: restore its original name.");
         return true;
@@ -146,5 +176,6 @@ public readonly record struct LogHeader(
     private static ReadOnlySpan<byte> Magic(LogFileKind kind) =>
         kind == LogFileKind.Segment ? "KVLOG\0\r\n"u8 : "KVSNAP\r\n"u8;
 
-    private static uint Crc(ReadOnlySpan<byte> bytes) => Crc32c.Of(bytes[..CrcAt]);
+    private static uint Crc(ReadOnlySpan<byte> bytes) =>
+        Crc32c.End(Crc32c.Add(Crc32c.Add(Crc32c.Start, bytes[..VoteMark.At]), value: 0));
 }

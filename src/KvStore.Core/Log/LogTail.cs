@@ -28,6 +28,9 @@ public sealed record LogTail(
     /// <summary>Up to here a record says that the log was synced.</summary>
     public LogPosition Claimed { get; init; }
 
+    /// <summary>What the marker has recorded of the log's owner.</summary>
+    public LogOwner Owner { get; init; }
+
     /// <summary>The files of <see cref="SegmentMarker"/>s, which the next one replaces.</summary>
     internal IReadOnlyList<string> Markers { get; init; } = [];
 }

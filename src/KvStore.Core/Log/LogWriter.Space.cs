@@ -37,8 +37,8 @@ public sealed partial class LogWriter
     /// <summary>The size of the segments before the current one. A snapshot frees it.</summary>
     public long SealedBytes => _sealedBytes.Values.Sum();
 
-    /// <summary>The size of all segments, with their unused parts.</summary>
-    public long FileBytes => SealedBytes + CurrentBytes + (_spare is null ? 0 : _spareSize);
+    /// <summary>The size of all segments, with their unused parts, and of the marker.</summary>
+    public long FileBytes => SealedBytes + CurrentBytes + (_spare is null ? 0 : _spareSize) + _marker.FileBytes;
 
     /// <summary>The bytes that are allocated and not yet written.</summary>
     public long UnusedBytes => Math.Max(_size - Written.Offset, 0) + (_spare is null ? 0 : _spareSize);

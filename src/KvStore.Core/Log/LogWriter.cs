@@ -21,7 +21,9 @@ namespace KvStore.Core.Log;
 // Segments start at 1 MB and double up to kv.log.segment. A frequently synced log writes zeros ahead, which makes syncs
 // faster on ext4. A log that has lost its end is still a valid log, so the writer creates a SegmentMarker when it
 // enters a segment. The marker is durable after the segment and before its first sync, so no crash leaves a log that
-// contradicts it. An outdated marker is harmless, because it states only a lower bound.
+// contradicts it. An outdated marker is harmless, because it states only a lower bound. For the same reason, the end of
+// each sync is also stored apart from the records: in the segment's header before the sync (VoteMark), and in the
+// marker after it (SyncedMark).
 //
 // Every sync goes through FileSync, because .NET's own calls ignore a failed fsync. After such a failure the node
 // stops, and the next start rewrites everything that no record reports as synced before it builds on that.
@@ -32,7 +34,7 @@ namespace KvStore.Core.Log;
 //   DiskRoom                      divides the disk's space
 //   Recovery                      reads the folder at a start, and tells a power cut from damage
 //   Scrubber                      checks the files in the background
-//   FolderRepair                  repairs a damaged folder, with Reconstruction and Salvage
+//   FolderRepair                  repairs a damaged folder, with Salvage
 //   Disks                         finds a slow disk
 //   ColdTier                      keeps long values only in these files
 //   HistoryRetention              keeps the replaced files, so that a past moment can be restored
@@ -61,6 +63,9 @@ public sealed partial class LogWriter : IDisposable
     private LogPosition _syncing;
     private long _syncingItems;
     private long _syncingClaim;
+    private LogOwner _syncingOwner;
+    private bool _isMarkDue;
+    private bool _isSyncMarked;
 
     // What the last record says was synced before it, as a position and in items.
     private LogPosition _claim;
@@ -80,7 +85,8 @@ public sealed partial class LogWriter : IDisposable
         ArgumentNullException.ThrowIfNull(tail);
         _disk = disk;
         _tail = tail;
-        _marker = new MarkerWriter(disk, tail.Markers, Delete);
+        _marker = new MarkerWriter(disk, tail, Delete);
+        Owner = tail.Owner;
         _settings = settings ?? new LogSettings();
         _nextSize = SmallestBytes;
         _segments.AddRange(tail.Segments);
@@ -122,6 +128,12 @@ public sealed partial class LogWriter : IDisposable
     /// the loss of power leaves of writes that were not synced.
     /// </summary>
     public long ItemsClaimed { get; private set; }
+
+    /// <summary>How many of them a sync after <see cref="RequestMark"/> has covered.</summary>
+    public long ItemsMarked { get; private set; }
+
+    /// <summary>The owner's state after the written items, which the marker records after the next sync.</summary>
+    public LogOwner Owner { get; set; }
 
     /// <summary>
     /// False before the first segment is there, for the milliseconds in which segments change, after
@@ -201,12 +213,20 @@ public sealed partial class LogWriter : IDisposable
     }
 
     /// <summary>
+    /// Has the next sync store its own end in the segment's header, so that recovery notices a shorter log.
+    /// A power cut during that sync looks the same, so this is only for items that peers will rely on at once.
+    /// </summary>
+    public void RequestMark() => _isMarkDue = true;
+
+    /// <summary>
     /// Begins to sync what has been written, if anything was since the last one and none is under way.
     /// </summary>
     /// <param name="isAwaited">Whether the owner has nothing to do before it is done.</param>
     public bool BeginSync(bool isAwaited = false)
     {
-        if (_current is null || _sync is not null || Failure is not null || Written <= Synced)
+        if (_current is null || _sync is not null || Failure is not null)
+            return false;
+        if (Written <= Synced && !_isMarkDue)
             return false;
         var isShort = Written.Segment == Synced.Segment && Written.Offset - Synced.Offset <= ShortSyncBytes;
         Sync(_current, Written, mayBlock: isAwaited && isShort);
@@ -219,8 +239,10 @@ public sealed partial class LogWriter : IDisposable
     /// </summary>
     public void SyncLast()
     {
-        if (_current is not null && Failure is null)
-            _disk.Submit(new SyncFile(_current));
+        if (_current is null || Failure is not null)
+            return;
+        Mark(Written);
+        _disk.Submit(new SyncFile(_current));
     }
 
     /// <summary>Takes a completion; false when it belongs to another writer.</summary>
@@ -243,6 +265,7 @@ public sealed partial class LogWriter : IDisposable
     {
         _current?.Dispose();
         _spare?.Dispose();
+        _marker.Dispose();
         _tail.File?.Dispose();
         _tail.Sealed?.Dispose();
     }
@@ -253,8 +276,27 @@ public sealed partial class LogWriter : IDisposable
         _syncing = upTo;
         _syncingItems = ItemsWritten;
         _syncingClaim = _claimItems;
+        _syncingOwner = Owner;
+        _isSyncMarked = _isMarkDue && _current is not null;
+        _isMarkDue &= !_isSyncMarked;
+        if (_isSyncMarked)
+            Mark(upTo);
+        else if (_settings.TellsOnlyClaimed && _current is not null)
+            Mark(Synced);
         _sync = new SyncFile(file) { MayBlock = mayBlock };
         _disk.Submit(_sync);
+    }
+
+    private void Mark(LogPosition end)
+    {
+        try
+        {
+            VoteMark.Write(_current!, end.Offset);
+        }
+        catch (IOException)
+        {
+            // A file system that copies on write may be full. The log goes on, since it loses only a check.
+        }
     }
 
     private void OnSynced(Exception? error)
@@ -274,6 +316,9 @@ public sealed partial class LogWriter : IDisposable
         Synced = _syncing;
         ItemsSynced = _syncingItems;
         ItemsClaimed = _syncingClaim;
+        if (_isSyncMarked)
+            ItemsMarked = _syncingItems;
+        _marker.Write(new SyncedMark(Synced, _syncingOwner));
         if (_sealing)
             EnterSpare();
         else if (IsPastSize)

@@ -3,9 +3,9 @@ using System.Globalization;
 namespace KvStore.Core.Log;
 
 /// <summary>
-/// An empty file, <c>current-SEGMENT-BYTES</c>, that names the segment being written and its allocated size. A log that
-/// has lost its end is still a valid log, so only something outside it can show the loss. The facts are in the name,
-/// which a crash cannot tear.
+/// A file, <c>current-SEGMENT-BYTES</c>, that names the segment being written and its allocated size. A log that has
+/// lost its end is still a valid log, so only something outside it can show the loss. These facts are in the name,
+/// which a crash cannot tear. The file contains a <see cref="SyncedMark"/>.
 /// </summary>
 internal readonly record struct SegmentMarker(long Segment, long SizeBytes)
 {

@@ -175,8 +175,8 @@ public sealed partial class Replica : IDisposable
     /// <summary>This process as the cluster knows it. <see cref="Rename"/> changes it.</summary>
     public string Member => _context.Identity.Member;
 
-    /// <summary>False while loading, when the replica neither serves clients, acknowledges nor donates.</summary>
-    public bool Ready => _context.Stage.IsServing;
+    /// <summary>False while the replica loads or is repaired, and so answers no clients.</summary>
+    public bool Ready => _context.Stage.AnswersClients;
 
     /// <summary>The time of the current turn, in Unix milliseconds. It ignores a wall clock that is wrong.</summary>
     public long NowMs => _context.NowMs;

@@ -1,3 +1,5 @@
+using KvStore.Core.Log;
+
 namespace KvStore.Node.Disk;
 
 /// <summary>When a write is forced to the disk.</summary>
@@ -29,6 +31,9 @@ public sealed record DurabilitySettings
 
     /// <summary>A log file is closed at about this size; its space is reserved ahead.</summary>
     public long SegmentBytes { get; init; } = 64L * 1024 * 1024;
+
+    /// <inheritdoc cref="LogSettings.BlockBytes"/>
+    internal int BlockBytes { get; init; } = new LogSettings().BlockBytes;
 
     /// <summary>
     /// A snapshot is taken when the log has grown by this much and by as much as the last snapshot had.

@@ -99,7 +99,7 @@ internal sealed class OpenFile(string name, SafeFileHandle handle, (long From, l
     public void Write(long offset, ReadOnlySpan<byte> bytes)
     {
         _bytesSinceSync += bytes.Length;
-        Volatile.Write(ref _lastWriteAt, offset);
+        Volatile.Write(ref _lastWriteAt, Math.Max(offset, _lastWriteAt));
         if (offset + bytes.Length > _unwrittenFrom)
         {
             _unwrittenFrom = offset + bytes.Length;

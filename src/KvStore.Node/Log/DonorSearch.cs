@@ -17,7 +17,10 @@ internal sealed class DonorSearch(FolderSurvey survey, string name, long startMs
     // The last status of each node that serves the database, by name. The registry bounds them.
     private readonly SortedDictionary<string, ReplicaStatus> _donors = new(StringComparer.Ordinal);
 
-    // The hash of the last registry that each of them has sent.
+    // Likewise of each that waits with a damaged folder of its own.
+    private readonly SortedDictionary<string, ReplicaStatus> _damaged = new(StringComparer.Ordinal);
+
+    // The hash of the last registry that each donor has sent.
     private readonly Dictionary<ReplicaId, ulong> _registries = [];
 
     /// <summary>The peers that serve the folder's database.</summary>
@@ -26,6 +29,13 @@ internal sealed class DonorSearch(FolderSurvey survey, string name, long startMs
     /// <summary>When to give up.</summary>
     public long DeadlineMs { get; private set; } = startMs + PatienceMs;
 
+    /// <summary>The position of the keyspace before the damage; null if that is not complete.</summary>
+    public VersionVector? OwnPosition { get; init; }
+
+    /// <summary>Whether a repair can build on that keyspace: no peer has dropped a deletion that it lacks.</summary>
+    public bool IsOwnKeyspaceUsable => OwnPosition is { } own
+        && Donors.Concat(_damaged.Values).All(peer => own.CoversCollected(peer.Collected));
+
     /// <summary>The readable records count as surviving if they can be merged.</summary>
     public Survivors Survivors => new(Witnesses.Count(), new Voters(Voters))
     {
@@ -33,6 +43,7 @@ internal sealed class DonorSearch(FolderSurvey survey, string name, long startMs
             && Donors.Any(donor => IsIntact(donor) && donor.Applied.CoversCollected(position)),
         HaveAllCommits = Witnesses.Select(CommitOf)
             .Any(number => (CanMerge ? survey.CommitsAfter(number) : number) >= survey.LastCommit),
+        CanPool = AreAllVotersPresent && (IsOwnKeyspaceUsable || Donors.Count > 0),
     };
 
     /// <summary>Both sides, for an operator.</summary>
@@ -51,6 +62,17 @@ internal sealed class DonorSearch(FolderSurvey survey, string name, long startMs
     private IEnumerable<ReplicaStatus> Witnesses => Donors.Where(donor => IsIntact(donor) && donor.Vote.Epoch != 0
         && survey.Registry.Find(donor.ReplicaId) is { Votes: true, Forgotten: false });
 
+    private bool AreAllVotersPresent
+    {
+        get
+        {
+            if (survey.Registry.Find(survey.ReplicaId) is not { Votes: true, Forgotten: false })
+                return false;
+            var others = survey.Registry.PossibleAcceptors.Where(e => e.ReplicaId != survey.ReplicaId).ToList();
+            return others.Count > 0 && others.TrueForAll(IsPresent);
+        }
+    }
+
     public void Hear(PeerMessage message, long nowMs)
     {
         if (message is RegistryUpdate update && survey.Learn(update.Registry, name)
@@ -59,20 +81,32 @@ internal sealed class DonorSearch(FolderSurvey survey, string name, long startMs
         if (message is not ReplicaStatus status)
             return;
         _donors.Remove(status.Name);
+        _damaged.Remove(status.Name);
         if (status.Ready && status.Generation == survey.Registry.Generation
             && survey.Registry.Find(status.ReplicaId) is not null)
             _donors[status.Name] = status;
+        else if (IsWaitingForRepair(status))
+            _damaged[status.Name] = status;
         // After a power cut, a peer may need longer than that to read its own folder.
         if (_donors.ContainsKey(status.Name) || status is { Ready: false, Complete: true })
-            Extend(nowMs);
+            DeadlineMs = nowMs + PatienceMs;
     }
-
-    public void Extend(long nowMs) => DeadlineMs = nowMs + PatienceMs;
 
     private static long CommitOf(ReplicaStatus peer) => peer.Applied[IncarnationId.OfCommits(peer.Generation)].Number;
 
+    // The damage may have taken the peer's registry and identity, so it goes by its name.
+    private bool IsWaitingForRepair(ReplicaStatus peer) =>
+        peer is { Ready: false, Complete: false, Vote.IsDamaged: true }
+        && !survey.Registry.DivergesFrom(peer.Generation)
+        && survey.Registry.Entries.Any(entry => entry.Name == peer.Name);
+
+    private bool IsPresent(RegisteredReplica voter) => _donors.TryGetValue(voter.Name, out var donor)
+        ? donor.ReplicaId == voter.ReplicaId && HasKnownRegistry(donor)
+        : _damaged.ContainsKey(voter.Name);
+
+    private bool IsIntact(ReplicaStatus peer) => !peer.Vote.IsDamaged && HasKnownRegistry(peer);
+
     // A registry that is unknown here may have more voters, or have forgotten this replica.
-    private bool IsIntact(ReplicaStatus peer) => !peer.Vote.IsDamaged
-        && (peer.Registry == survey.Registry.Hash
-            || (_registries.TryGetValue(peer.ReplicaId, out var hash) && hash == peer.Registry));
+    private bool HasKnownRegistry(ReplicaStatus peer) => peer.Registry == survey.Registry.Hash
+        || (_registries.TryGetValue(peer.ReplicaId, out var hash) && hash == peer.Registry);
 }

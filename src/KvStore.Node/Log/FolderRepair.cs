@@ -15,21 +15,24 @@ namespace KvStore.Node.Log;
 //    the registry, the positions, the promise and the tail.
 // 2. Decide. DonorSearch gives DiscardRule its evidence. A snapshot's version vector bounds what its lost blocks
 //    contained. Nothing bounds a lost log record, so that needs witnesses: intact voters that have installed an epoch.
-//    With kv.log.accept-damage this step is skipped, and no donor is needed.
+//    Without enough witnesses, it needs all voters (RepairPool). With kv.log.accept-damage this step is skipped,
+//    and no donor is needed.
 // 3. Keep. The files are linked or copied into damaged-N. The file "repairing" names that folder, and is synced before
 //    the log is cut at the damage. While it exists, every start begins at step 1, with the kept files.
 // 4. Catch up. If the part before the damage is incomplete, or older than the peers' watermark, the replica loads a
 //    donor's keyspace instead. It keeps its identity.
 // 5. Merge. Salvage applies and logs the records that the keyspace lacks. If they renew values that the donor has
-//    freed, a second pass restores those. After a sync, "repairing" is deleted, and only then does the replica serve.
+//    freed, a second pass restores those.
+// 6. End. A pooled repair first waits for the peers' records. After a sync, "repairing" is deleted, and only then does
+//    the replica answer clients.
 //
 // The damage may have taken the users. So a replica that needs or has a donor refuses administrative commands until it
 // has that peer's definitions.
 
 /// <summary>
-/// Repairs a damaged data folder. It surveys the intact records, and waits for a <see cref="RecordRepair"/> or until
-/// the <see cref="DiscardRule"/> lets it give up the others. Then it keeps the <see cref="DamagedFiles"/>, lets the
-/// replica catch up with a peer, and merges those records into it. Used on the store's turn.
+/// Repairs a damaged data folder. It surveys the intact records, and waits until the <see cref="DiscardRule"/> lets it
+/// give up the others. Then it keeps the <see cref="DamagedFiles"/>, lets the replica catch up with a peer, and merges
+/// those records into it. Used on the store's turn.
 /// </summary>
 /// <param name="disk">The data folder.</param>
 /// <param name="settings">Its settings.</param>
@@ -44,9 +47,13 @@ internal sealed class FolderRepair(
     private readonly DeleteFile _unmark = new(KeepDamagedFiles.Marker);
     private CorruptLogException? _damage;
     private (SalvageReader Reader, FolderSurvey Result)? _survey;
-    private FolderSurvey? _surveyed;
     private DonorSearch? _search;
     private LogTail? _tail;
+    private bool _isPooled;
+    private bool _keepsOwnKeyspace;
+
+    // The slots that a pooled repair lacked when it last made progress, and when it gives up on them.
+    private (int Slots, long DeadlineMs) _lost;
     private bool _wasInterrupted;
     private bool _isMerging;
     private bool _hasUnmarkFailed;
@@ -54,10 +61,9 @@ internal sealed class FolderRepair(
     // The number of log items at the first tick after the merge.
     private long? _mergedItems;
 
-    /// <summary>The repair of the record at which recovery has stopped, which is tried first.</summary>
-    public RecordRepair Record { get; } = new(disk, replica, log);
-
     private Salvage Salvage => replica.Persistence.Salvage;
+
+    private RepairPool Pool => replica.Persistence.Pool;
 
     private IRepairableDisk Disk => (IRepairableDisk)disk;
 
@@ -71,7 +77,7 @@ internal sealed class FolderRepair(
         var reader = _wasInterrupted ? OpenKept() : new(disk.Files, disk.Open, replica.Persistence.Folder);
         _survey = (reader, replica.Persistence.CreateSurvey(reader));
         if (!settings.AcceptDamage)
-            replica.Persistence.SuspendRecovery();
+            replica.Persistence.RequireDonor();
         return true;
     }
 
@@ -101,22 +107,15 @@ internal sealed class FolderRepair(
 
     public void Hear(PeerMessage message)
     {
+        // That peer is still reading its folder.
+        if (message is ReplicaStatus { Ready: false, Complete: true })
+            _lost = default;
         if (_search is not { } search)
             return;
         search.Hear(message, replica.ElapsedMs);
-        if (Record.IsRunning && !FallsBack(search, message))
-            return;
         LearnUsers(message, search.Donors.Select(static donor => donor.Replica));
         if (message is ReplicaStatus or RegistryUpdate)
             Decide(search);
-    }
-
-    /// <summary>Ends the repair because the record is reconstructed. Recovery must go on from there.</summary>
-    public void OnReconstructed()
-    {
-        Stop();
-        (_search, _tail) = (null, null);
-        replica.Persistence.ResumeRecovery();
     }
 
     /// <summary>Takes the completion of <see cref="KeepDamagedFiles"/>, and returns where the log goes on.</summary>
@@ -126,7 +125,7 @@ internal sealed class FolderRepair(
         if (error is not null && !settings.AcceptDamage)
             throw Refusal($"It was not repaired, because its files could not be kept: {error.Message}");
         if (error is null)
-            Salvage.Begin();
+            BeginSalvage();
         else
             log.NotKept(error.Message);
         var tail = _tail!;
@@ -155,12 +154,9 @@ internal sealed class FolderRepair(
     }
 
     /// <summary>Gives up an overdue search, or ends a merge whose result is on disk.</summary>
-    /// <exception cref="DataFolderException">No peer has turned up.</exception>
-    public void Tick(WriteAheadLog written, bool isNeededByPeer = false)
+    /// <exception cref="DataFolderException">No peer has turned up, or none has the lost slots.</exception>
+    public void Tick(WriteAheadLog written, bool isSnapshotting = false)
     {
-        // A search of a large folder takes long, on either side.
-        if (Record.IsBusy || isNeededByPeer)
-            _search?.Extend(replica.ElapsedMs);
         if (replica.ElapsedMs >= _search?.DeadlineMs)
             throw Refusal(
                 $"No peer served its database or supplied the damaged part within {DonorSearch.PatienceMs / 1000} s.");
@@ -170,6 +166,14 @@ internal sealed class FolderRepair(
         if (replica.Persistence.NeedsDonor && replica.Returns.MustSetAside)
             replica.Returns.CompleteSetAside();
         if (!Salvage.IsMerged)
+            return;
+        if (Pool.IsAwaited)
+        {
+            AwaitPool();
+            return;
+        }
+        // Until its successor is complete, the next start would find the damaged snapshot again.
+        if (Pool.HasLostBlocks && isSnapshotting)
             return;
         if (writer.ItemsSynced < (_mergedItems ??= written.Awaited))
         {
@@ -186,9 +190,28 @@ internal sealed class FolderRepair(
     {
         _survey?.Reader.Dispose();
         Salvage.Close();
-        Record.Stop();
         _tail?.File?.Dispose();
         _tail?.Sealed?.Dispose();
+    }
+
+    private void BeginSalvage()
+    {
+        Salvage.Begin(_isPooled);
+        if (_keepsOwnKeyspace)
+            Pool.KeepOwnKeyspace();
+        else
+            Pool.AwaitDonor();
+    }
+
+    private void AwaitPool()
+    {
+        Pool.Share();
+        _mergedItems = null;
+        if (Pool.LostSlots != _lost.Slots)
+            _lost = (Pool.LostSlots, replica.ElapsedMs + DonorSearch.PatienceMs);
+        if (_lost.Slots > 0 && replica.ElapsedMs >= _lost.DeadlineMs)
+            throw Refusal(
+                $"No peer supplied the keys of {_lost.Slots} hash slots within {DonorSearch.PatienceMs / 1000} s.");
     }
 
     private SalvageReader OpenKept()
@@ -211,10 +234,8 @@ internal sealed class FolderRepair(
     {
         reader.Dispose();
         _survey = null;
-        _surveyed = survey;
-        // A repair that has cut the log is past the point at which recovery could go on.
-        if (_wasInterrupted || _damage is null || !Record.Begin(_damage, survey))
-            PrepareSalvage();
+        survey.Complete();
+        Salvage.Prepare(survey);
         if (settings.AcceptDamage)
         {
             KeepFiles();
@@ -228,30 +249,11 @@ internal sealed class FolderRepair(
             throw Refusal(
                 $"It was already repaired {DamagedFiles.MaxFolders} times: check the disk, "
                 + "and move the subfolders damaged-* elsewhere to allow another repair.");
-        _search = new(survey, replica.Administration.Settings.Name, replica.ElapsedMs);
+        _search = new(survey, replica.Administration.Settings.Name, replica.ElapsedMs)
+        {
+            OwnPosition = Pool.UsablePosition(survey),
+        };
         log.Waiting(settings.Folder, _damage, DonorSearch.PatienceMs);
-    }
-
-    // This logs items that assume a loss, so recovery cannot go on afterwards.
-    private void PrepareSalvage()
-    {
-        if (!settings.AcceptDamage)
-            replica.Persistence.RequireDonor();
-        Salvage.Prepare(_surveyed!);
-    }
-
-    // Gives up the reconstruction, and returns true, if a donor makes it needless or remains the only way.
-    private bool FallsBack(DonorSearch search, PeerMessage message)
-    {
-        Record.Hear(message);
-        var isNeedless = DiscardRule.Allows(new Finding.Damage(search.Survivors, IsAccepted: false));
-        var isExhausted = search.Donors.Count > 0 && !Record.IsBusy;
-        var hasFailed = isExhausted || !Record.IsRunning;
-        if (Record.IsWriting || !(isNeedless || hasFailed))
-            return false;
-        Record.Stop();
-        PrepareSalvage();
-        return true;
     }
 
     private void LearnUsers(PeerMessage message, IEnumerable<IncarnationId> donors)
@@ -288,6 +290,8 @@ internal sealed class FolderRepair(
         // Nothing is lost, so the vote needs no witnesses.
         if (verdict == DiscardVerdict.Covered)
             Salvage.Accept();
+        _isPooled = verdict == DiscardVerdict.Pooled;
+        _keepsOwnKeyspace = _isPooled && search.IsOwnKeyspaceUsable;
         log.Decided(verdict);
         KeepFiles();
     }

@@ -13,12 +13,6 @@ internal sealed record RecoverStep : ILogEvent
     public static readonly RecoverStep Instance = new();
 }
 
-/// <summary>The store to itself while it searches its files for a peer: the next part. Not lost.</summary>
-internal sealed record CopySearchStep : ILogEvent
-{
-    public static readonly CopySearchStep Instance = new();
-}
-
 /// <summary>The store's timer while a snapshot is taken: one chunk. A late one only delays the snapshot.</summary>
 internal sealed record SnapshotStep : ILogEvent
 {

@@ -30,9 +30,6 @@ internal sealed class Snapshotter(
     TimeProvider time,
     ITimerScheduler timers) : ISnapshotSpill
 {
-    /// <summary>A chunk takes well under a millisecond, so that no client notices it.</summary>
-    private const int ChunkBytes = 256 * 1024;
-
     /// <summary>A hurried snapshot writes this many bytes for each byte logged, however late its timer is.</summary>
     private const int UrgentPace = 4;
 
@@ -41,6 +38,9 @@ internal sealed class Snapshotter(
 
     private RunningSnapshot? _running;
     private bool _isWanted;
+
+    /// <summary>A chunk takes well under a millisecond, so that no client notices it.</summary>
+    public required int ChunkBytes { get; init; }
 
     /// <inheritdoc cref="IStoreLog.IsSnapshotting"/>
     public bool IsBusy => _isWanted || _running is not null;
@@ -112,6 +112,9 @@ internal sealed class Snapshotter(
         // the log, recovery replays them again, which only costs time.
         var awaitsWrite = replica.Persistence.HasUnwritten || (log.BufferedBytes > 0 && !log.IsBlocked);
         if (!_isWanted || !log.CanWrite || awaitsWrite || schedule.AwaitsEndOfLoad)
+            return;
+        // Only the damaged snapshot tells the next start which keys are still missing.
+        if (replica.Persistence.Pool.LostSlots > 0)
             return;
         if (replica.Persistence.Rollback.NeedsOldFiles)
             operatorLog.Repair.GivingUpOldFiles();

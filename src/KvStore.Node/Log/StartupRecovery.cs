@@ -24,7 +24,6 @@ internal sealed class StartupRecovery(
     /// <summary>A few milliseconds of work.</summary>
     public const int StepBytes = 1024 * 1024;
 
-    private ReplicaSink _sink = new(replica, skippedItems: 0);
     private long _startedAt;
 
     /// <summary>The reader of the folder; null before the start and after the last step.</summary>
@@ -60,20 +59,12 @@ internal sealed class StartupRecovery(
     }
 
     /// <summary>Replays one step's worth of the folder; true after the last.</summary>
-    public static bool Replay(Recovery reader, Replica replica) =>
-        reader.Step(StepBytes, new ReplicaSink(replica, skippedItems: 0));
+    public static bool Replay(Recovery reader, Replica replica) => reader.Step(StepBytes, new ReplicaSink(replica));
 
     public void Start()
     {
         _startedAt = early?.StartedAt ?? time.GetTimestamp();
         Reader = early?.Reader ?? CreateReader(disk, settings, replica, time);
-    }
-
-    /// <summary>Reads the folder again after a record was reconstructed, and replays it from that record on.</summary>
-    public void Resume()
-    {
-        (_sink, Report) = (new(replica, Report!.Items), null);
-        Reader = CreateReader(disk, settings, replica, time);
     }
 
     /// <summary>Replays the next part. Returns the end of the log after the last part, and null before.</summary>
@@ -92,12 +83,15 @@ internal sealed class StartupRecovery(
         Report = reader.Report;
         Duration = time.GetElapsedTime(_startedAt);
         HighestVersion = replica.Status.ClockReading;
+        replica.Persistence.LastEntry = reader.Tail!.Owner.LastEntry;
+        if (Report.IsEndInDoubt)
+            replica.Persistence.DoubtVote();
         // An operator who accepts damage may have restored an older copy of the folder, which shows none.
         if (settings.AcceptDamage)
             replica.Persistence.ForgetVote();
         if (settings.AcceptDamage && Report.AcceptedDamage)
             replica.Persistence.AcceptPart();
-        return reader.Tail!;
+        return reader.Tail;
     }
 
     // Before the system would kill the process, and before anything is written.
@@ -116,7 +110,7 @@ internal sealed class StartupRecovery(
         try
         {
             early?.ThrowIfFailed();
-            return reader.Step(StepBytes, _sink);
+            return Replay(reader, replica);
         }
         catch (CorruptLogException error)
         {
@@ -132,14 +126,11 @@ internal sealed class StartupRecovery(
         }
     }
 
-    private sealed class ReplicaSink(Replica replica, long skippedItems) : LogItemSink
+    private sealed class ReplicaSink(Replica replica) : LogItemSink
     {
-        private long _items;
+        public override void Apply(LogItem item) => replica.Persistence.Restore(item);
 
-        public override void Apply(LogItem item)
-        {
-            if (++_items > skippedItems)
-                replica.Persistence.Restore(item);
-        }
+        public override bool TrySkipTo(ReadOnlyMemory<byte> items) =>
+            replica.Persistence.TrySkipBlocks(LogItemCodec.ReadAll(items));
     }
 }

@@ -33,24 +33,21 @@ internal sealed partial class StoreDisk
             new Reminder(_store, RecoverStep.Instance).TellAtEndOfRound();
     }
 
-    private void ResumeRecovery()
-    {
-        _repair.OnReconstructed();
-        Recovery.Resume();
-        _store.Tell(RecoverStep.Instance, _store);
-    }
-
     private void OpenLog(LogTail tail)
     {
         var report = Recovery.Report!;
         _operatorLog.Recovered(report, Recovery.Duration, _settings.Folder, _disk is FileDisk { WasUsed: true });
         SetColdMark();
         var writer = Log.Open(tail);
-        var file = new SnapshotWriter(_disk, writer, tail) { Stored = _replica.Cold.OnSnapshotBlock };
+        var file = new SnapshotWriter(_disk, writer, tail, new() { BlockBytes = _settings.BlockBytes })
+        {
+            Stored = _replica.Cold.OnSnapshotBlock,
+        };
         Log.Room = new(_disk, _settings.Folder, _replica, writer, file);
         var schedule = new SnapshotSchedule(Log.Room, _settings, _replica, writer, report.LogBytes);
         _snapshots = new(file, schedule, writer, _replica, _operatorLog, _time, _timers!)
         {
+            ChunkBytes = _settings.BlockBytes,
             Latency = Log.Latency,
             Calls = Log.Calls,
             Markers = Log.Markers,
@@ -58,9 +55,6 @@ internal sealed partial class StoreDisk
         _rollback = new(_disk, _replica, writer, _snapshots, _store);
         var scrubIntervalMs = (long)_settings.ScrubInterval.TotalMilliseconds;
         var scrubber = new Scrubber(_disk, writer, file, scrubIntervalMs);
-        // The file is intact again, but the place that has failed once is not trusted.
-        if (_repair.Record.Reconstructed is { } damage)
-            scrubber.Report(file: null, damage.Finding);
         _scrub = new(scrubber, _snapshots, _replica, _operatorLog, _archive);
         // A snapshot removes the skipped damage from the folder before anything builds on what is left.
         if (report.AcceptedDamage)

@@ -24,7 +24,6 @@ internal sealed partial class StoreDisk : IStoreLog
     private readonly IActorRef _store;
     private readonly SetAsideBackups _setAside;
     private readonly FolderRepair _repair;
-    private readonly CopySearchSteps _copySearches;
     private readonly ArchiveLink _archive;
     private ITimerScheduler? _timers;
     private bool _isRepairStepQueued;
@@ -60,7 +59,6 @@ internal sealed partial class StoreDisk : IStoreLog
         replica.Cold.TimeBlockingReads(Log.Calls.Begin, Log.Calls.End);
         _setAside = new(disk, settings.Folder, replica, operatorLog.SetAside, store);
         _repair = new(disk, settings, replica, operatorLog.Repair, hasContacts);
-        _copySearches = new(replica.Persistence.CreateCopySearches(disk), store);
         replica.Persistence.IsRecovering = true;
         disk.Completed = done =>
         {
@@ -139,7 +137,6 @@ internal sealed partial class StoreDisk : IStoreLog
         if (isInOrder)
             Log.StopCleanly();
         _repair.Stop();
-        _copySearches.Stop();
         _replica.Persistence.Rollback.Cancel();
         _disk.Completed = static _ => { };
         _disk.Close();
@@ -166,7 +163,7 @@ internal sealed partial class StoreDisk : IStoreLog
 
     public void Tick()
     {
-        _repair.Tick(Log, isNeededByPeer: _copySearches.IsBusy);
+        _repair.Tick(Log, IsSnapshotting);
         if (!_isRepairStepQueued)
             StepRepair();
         _setAside.Tick();
@@ -197,14 +194,9 @@ internal sealed partial class StoreDisk : IStoreLog
     public bool MayReceive(PeerMessage message) =>
         message is ReplicaStatus or LeaderMove or StillBusy or NodeHeartbeat or DiskReport or ReachReport or Marker
             or IndexRequest
-        || Log.Writer is { IsFull: false }
-        || (message is PartMessage && _repair.Record.IsRunning);
+        || Log.Writer is { IsFull: false };
 
-    public void Hear(PeerMessage message)
-    {
-        _repair.Hear(message);
-        _copySearches.Hear(message);
-    }
+    public void Hear(PeerMessage message) => _repair.Hear(message);
 
     public void Receive(ILogEvent message)
     {
@@ -220,19 +212,12 @@ internal sealed partial class StoreDisk : IStoreLog
             case DiskCompleted { Done: { Request: HistoryRequest } done }:
                 _retention!.Queue.OnDone(done.Error);
                 break;
-            case DiskCompleted { Done: var done } when _repair.Record.OnDone(done):
-                Interlocked.Decrement(ref _unreadSyncs);
-                ResumeRecovery();
-                break;
             case DiskCompleted completed:
                 OnDone(completed.Done);
                 _history?.ListSynced();
                 break;
             case RecoverStep:
                 OnRecoverStep();
-                break;
-            case CopySearchStep:
-                _copySearches.OnStep();
                 break;
             case SnapshotStep or AwaitedSnapshotStep:
                 _isSnapshotStepQueued &= message is SnapshotStep;

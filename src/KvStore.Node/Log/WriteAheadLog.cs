@@ -38,6 +38,10 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
     private long _synced;
     private long _claimed;
 
+    // Whether peers will rely on the sync in flight at once.
+    private bool _isSyncingVote;
+    private bool _hasUnsyncedRegistry;
+
     // The item count at the last item that changed what clients read.
     private long _dataItems;
 
@@ -153,6 +157,7 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
         {
             Append(writer, item);
             _isSyncAwaited |= item is ClockReservationItem or RegistryItem or ProtocolItem;
+            _hasUnsyncedRegistry |= item is RegistryItem;
         }
         // A deletion that has made the data smaller extends the log's reserve.
         if (writer.IsBlocked && items.Count > 0)
@@ -201,6 +206,12 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
         _lastSyncAt = time.GetTimestamp();
         _syncing = writer.ItemsWritten;
         _syncingUntilMs = replica.NowMs - 1;
+        // A voter's epoch, which the registry stores, must not go back unnoticed any more than its votes.
+        _isSyncingVote = replica.Quorum.AwaitsSync || replica.Groups.AwaitsSync || _hasUnsyncedRegistry;
+        _hasUnsyncedRegistry = false;
+        writer.Owner = new(replica.Status.ReplicaId, replica.Persistence.LastEntry);
+        if (_isSyncingVote)
+            writer.RequestMark();
         Calls.Begin();
         if (!SyncsAlways)
             writer.WriteClaim();
@@ -278,7 +289,7 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
         ReportClaimed(writer);
         if (_syncing is not { } items)
             return;
-        if (writer.ItemsSynced < items)
+        if ((_isSyncingVote ? writer.ItemsMarked : writer.ItemsSynced) < items)
         {
             // The writer was busy with a sync of its own.
             writer.BeginSync();
@@ -291,17 +302,9 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
         SyncTime += took;
         Latency?.Record(LatencyMonitor.Fsync, took.TotalMilliseconds);
         replica.Persistence.SyncDone();
-        if (!SyncsAlways && replica.Quorum.AwaitsSync && WriteClaim(writer))
+        if (_isSyncingVote)
             replica.Persistence.SyncRecorded();
         ReportClaimed(writer);
-    }
-
-    private bool WriteClaim(LogWriter writer)
-    {
-        Calls.Begin();
-        var isWritten = writer.WriteClaim();
-        Calls.End();
-        return isWritten;
     }
 
     // Statuses report a sync only once a claim of it is on disk; otherwise recovery could mistake damage to synced
@@ -311,6 +314,6 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
         if (_claimed == _synced || (SyncsAlways ? writer.ItemsSynced : writer.ItemsClaimed) < _synced)
             return;
         _claimed = _synced;
-        replica.Persistence.SyncClaimed();
+        replica.Persistence.SyncClaimed(isMarked: !SyncsAlways);
     }
 }

@@ -144,6 +144,8 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
     {
         foreach (var cut in report.Cuts)
             log.Warning("log truncated: {0}", cut);
+        if (report is { IsEndInDoubt: true, AcceptedDamage: false })
+            log.Warning("the log ends within its last sync: the power failed during it, or the file is damaged");
         if (replica.Status.Counters.ImpossibleClocks > 0)
             log.Warning(
                 "repaired: ignored {0} invalid timestamps in the data, originally received from a peer",

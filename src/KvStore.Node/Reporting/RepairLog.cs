@@ -12,19 +12,13 @@ internal sealed class RepairLog(ILoggingAdapter log)
         damage is null ? "its repair was interrupted" : damage.Finding,
         patienceMs / 1000);
 
-    public void Reconstructed(CorruptLogException damage) => log.Warning(
-        "a damaged record was reconstructed from a peer's copy, and recovery goes on ({0}); check the disk",
-        damage.Finding);
-
-    public void NotReconstructed(string error) =>
-        log.Error("the reconstructed record could not be written: {0}", error);
-
     public void Decided(DiscardVerdict verdict) => log.Warning(
         "{0}: keeping the damaged files, loading from the peers, and merging the intact records",
         verdict switch
         {
             DiscardVerdict.Covered => "a peer has the unreadable data",
             DiscardVerdict.Outvoted => "intact voters have every unreadable commit",
+            DiscardVerdict.Pooled => "all voters are present, and repair each other",
             _ => "an operator has accepted the loss",
         });
 

@@ -102,7 +102,11 @@ public sealed class MomentChoiceTests
         {
             node.Files[name] = [.. intact];
             node.Files[name][at] ^= 4;
-            (await RefusalAsync(30, node)).ShouldContain(name);
+            // A restore does not use the mark of the last vote in the header.
+            if (at is >= 52 and < 60)
+                (await RestoreAsync(30, node)).ShouldBe(["a=1", "b=1"]);
+            else
+                (await RefusalAsync(30, node)).ShouldContain(name);
             node.Files[name] = intact[..at];
             (await RefusalAsync(30, node)).ShouldContain(name);
         }

@@ -293,9 +293,6 @@ public sealed class FolderRepairTests : NodeSpec
         public void AcceptLoss()
         {
             Repair.Hear(Status(Generation));
-            // The peer never answers the request for copies.
-            Pass(DonorSearch.PatienceMs / 2);
-            Repair.Hear(Status(Generation));
             Replica.Persistence.Salvage.Question.ShouldNotBeNull();
             Replica.Persistence.Salvage.Accept();
             Repair.Hear(Status(Generation));

@@ -9,15 +9,16 @@ public sealed class VoteSyncTests : NodeSpec
 {
     // The layout of a log record.
     private const int FrameBytes = 8;
-    private const int SyncedOffsetAt = 21;
-    private const int HeadBytes = 29;
+
+    // The offset of the mark in a segment's header.
+    private const int MarkAt = 52;
 
     private readonly string _folder = Directory.CreateTempSubdirectory("kv-vote-").FullName;
 
     [Theory]
     [InlineData("interval")]
     [InlineData("never")]
-    public async Task A_vote_waits_for_one_sync_and_follows_a_claim_of_it(string fsync)
+    public async Task A_vote_waits_for_one_sync_whose_end_the_header_marks(string fsync)
     {
         var (disk, clock) = (new FaultyDisk(_folder), new HeldClock());
         await using var node = await StartNodeAsync(
@@ -30,15 +31,14 @@ public sealed class VoteSyncTests : NodeSpec
         disk.HoldSyncsAfterThatOf("voted");
 
         var replies = await node.TalkAsync("CONSISTENCY linearizable\nSET voted 1\n");
-        var records = RecordsOf(disk);
+        var segment = FirstSegmentOf(disk);
         disk.ReleaseSyncs();
         clock.Resume();
 
         replies.ShouldBe("OK\nOK\n");
-        var tail = records.First(static record => record.Bytes.AsSpan().IndexOf("voted"u8) >= 0);
-        var claim = records.First(
-            record => BinaryPrimitives.ReadInt64LittleEndian(record.Bytes.AsSpan(SyncedOffsetAt)) > tail.Offset);
-        claim.Bytes.Length.ShouldBe(HeadBytes, "the claim must not wait for the commit");
+        var tail = RecordsOf(segment).First(static record => record.Bytes.AsSpan().IndexOf("voted"u8) >= 0);
+        BinaryPrimitives.ReadInt32LittleEndian(segment.AsSpan(MarkAt))
+            .ShouldBeGreaterThanOrEqualTo(tail.Offset + tail.Bytes.Length);
     }
 
     protected override void AfterAll()
@@ -47,11 +47,16 @@ public sealed class VoteSyncTests : NodeSpec
         Directory.Delete(_folder, recursive: true);
     }
 
-    private static List<(int Offset, byte[] Bytes)> RecordsOf(FaultyDisk disk)
+    private static byte[] FirstSegmentOf(FaultyDisk disk)
     {
         using var file = disk.Open(LogFormat.SegmentName(1));
         var bytes = new byte[file.Length];
         file.Read(0, bytes);
+        return bytes;
+    }
+
+    private static List<(int Offset, byte[] Bytes)> RecordsOf(byte[] bytes)
+    {
         var records = new List<(int, byte[])>();
         for (var at = LogHeader.Size; BitConverter.ToInt32(bytes, at) is > 0 and var length; at += FrameBytes + length)
             records.Add((at, bytes[at..(at + FrameBytes + length)]));

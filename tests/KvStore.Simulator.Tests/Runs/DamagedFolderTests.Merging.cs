@@ -181,10 +181,8 @@ public sealed partial class DamagedFolderTests
         stage.Ask(leader, Linearizable, "SET b 2").ShouldContain("OK");
         Damage(stage, leader, "first");
         Damage(stage, other, "first");
-        Start(stage, 15, witness, leader, other);
-        stage.Ask(witness, "CONSISTENCY one", "EXISTS a").ShouldBe("0");
 
-        Keep(stage, leader, other);
+        Start(stage, 20, witness, leader, other);
 
         foreach (var machine in stage.Cluster.Machines)
             stage.Ask(machine, Linearizable, "EXISTS a b").ShouldBe("2");

@@ -55,25 +55,24 @@ public sealed partial class DamagedFolderTests
         }
     }
 
-    [Theory]
-    [InlineData("second", "3")]
-    [InlineData("first", "2")]
-    public void A_damaged_majority_waits_for_an_operator_and_keeps_every_readable_commit(string atN2, string keys)
+    [Fact]
+    public void A_damaged_node_beside_a_laggard_changes_nothing_until_an_operator_decides()
     {
         using var stage = new FaultyDiskStage(3);
         var (n1, n2, n3) = CommitWithoutThird(stage);
         Damage(stage, n1, "first");
-        Damage(stage, n2, atN2);
+        stage.Cluster.Kill(n2);
         var writes = n1.Disk!.Counters.Writes + n1.Disk.Counters.Requests;
 
-        Start(stage, 50, n3, n1, n2);
+        Start(stage, 50, n3, n1);
 
         stage.Ask(n3, Linearizable, "GET c").ShouldContain("NOQUORUM");
         stage.Ask(n1, "INFO doctor").ShouldContain("Intact voters: 1 of 3");
         (n1.Disk.Counters.Writes + n1.Disk.Counters.Requests).ShouldBe(writes);
-        Keep(stage, n1, n2);
-        stage.Ask(n3, Linearizable, "EXISTS a b c").ShouldBe(keys);
-        stage.Ask(n3, "CONSISTENCY all", "INCR c").ShouldBe("4");
+        Keep(stage, n1);
+        stage.Ask(n1, "CONSISTENCY one", "EXISTS b c").ShouldBe("2");
+        Start(stage, 15, n2);
+        stage.Ask(n3, "CONSISTENCY all", "EXISTS a b c").ShouldBe("3");
     }
 
     [Fact]
@@ -167,7 +166,7 @@ public sealed partial class DamagedFolderTests
         return (machines[0], machines[1], machines[2]);
     }
 
-    // Kills the node, and flips a bit in the length of the last copy of a value, which no peer can reconstruct.
+    // Kills the node, and flips a bit in the length of the last copy of a value.
     private static void Damage(FaultyDiskStage stage, Machine machine, string value)
     {
         stage.Run(seconds: 3);
@@ -176,20 +175,22 @@ public sealed partial class DamagedFolderTests
         Flip(machine, value, shift: -1);
     }
 
-    // Snapshots sort after segments.
-    private static void Flip(Machine machine, string value, int bit = 0, int shift = 0)
+    private static void Flip(Machine machine, string value, int shift = 0)
     {
-        machine.Disk!.Files.Reverse().Any(name =>
+        var (name, offset) = FindLast(machine, value);
+        machine.Disk!.Find(name)!.Flip(new DiskRot(name, offset + shift, Bit: 0, RotPlace.Data));
+    }
+
+    // Snapshots sort after segments.
+    private static (string File, int Offset) FindLast(Machine machine, string text) => machine.Disk!.Files.Reverse()
+        .Select(name =>
         {
             var content = machine.Disk.Find(name)!;
             var bytes = new byte[content.Length];
             content.Read(0, bytes);
-            var offset = bytes.AsSpan().LastIndexOf(Encoding.ASCII.GetBytes(value));
-            if (offset >= 0)
-                content.Flip(new DiskRot(name, offset + shift, bit, RotPlace.Data));
-            return offset >= 0;
-        }).ShouldBeTrue();
-    }
+            return (name, Offset: bytes.AsSpan().LastIndexOf(Encoding.ASCII.GetBytes(text)));
+        })
+        .First(static place => place.Offset >= 0);
 
     private static void Start(FaultyDiskStage stage, int seconds, params Machine[] machines)
     {

@@ -47,7 +47,8 @@ internal sealed class SyncedHonesty(RunView view) : Invariant(view)
         if (machine.Disk is null)
             return;
         // A node that has noticed the damage claims nothing until it is repaired, like one that an operator told.
-        if (machine.MayRefuseStart && machine.Process!.Replica!.Persistence.NeedsDonor)
+        var isRepairing = machine.Process!.Replica!.Persistence is { NeedsDonor: true } or { Pool.IsAwaited: true };
+        if (machine.MayRefuseStart && isRepairing)
             OnRebuildBegun(machine);
         if (IsIntact(machine))
             Look(machine.ToString(), machine, machine.Process!.Replica!);
@@ -57,7 +58,7 @@ internal sealed class SyncedHonesty(RunView view) : Invariant(view)
 
         // The loss of the last record has now been judged, and must not look like an older one at the next start.
         machine.ReportedSynced = VersionVector.Min(machine.ReportedSynced, machine.Process!.Replica!.Status.Vector());
-        machine.MayRefuseStart = machine.IsDamaged || machine.Process.Replica.Persistence.NeedsDonor;
+        machine.MayRefuseStart = machine.IsDamaged || isRepairing;
     }
 
     public override void OnLeft(string what, Machine machine, Replica left)

@@ -4,6 +4,7 @@ using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Ledgers;
+using static KvStore.Core.Replication.Context.LifecycleState;
 
 namespace KvStore.Simulator.Checks.Replicas;
 
@@ -47,8 +48,9 @@ internal sealed class VectorHonesty(RunView view) : Invariant(view)
             LookAtAll(machine.ToString(), machine.Process!.Replica!);
     }
 
-    // It neither serves nor donates until a peer has repaired its keys, and all of it is looked at again then.
-    private static bool ClaimsNothing(Replica replica) => NodeInspection.StageOf(replica).Truncation is not null;
+    // No peer takes its vector until its keys are repaired, and all of it is looked at again then.
+    private static bool ClaimsNothing(Replica replica) => replica.Persistence.Pool.LostSlots > 0
+        || NodeInspection.StageOf(replica) is { Truncation: not null } or { NeedsDonor: true, State: Joining };
 
     private Dictionary<IncarnationId, long> LookedAt(NodeProcess process)
     {

@@ -48,6 +48,7 @@ public sealed partial class Recovery
             {
                 if (_recordAt > end)
                     throw Damage(_recordAt, $"{Next!.Name} expects this file to end at offset {end}, mid-record");
+                CompareWithMark(end);
                 EnterNext();
                 return;
             }
@@ -56,6 +57,8 @@ public sealed partial class Recovery
                 OnNoRecord(end);
                 return;
             }
+            // A start that was in doubt has said so in its first record.
+            Report.IsEndInDoubt = false;
             budget -= record.Size;
             Report.Bytes += record.Size;
             Report.LogBytes += record.Size;

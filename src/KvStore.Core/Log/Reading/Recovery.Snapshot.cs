@@ -18,8 +18,8 @@ public sealed partial class Recovery
         var name = LogFormat.SnapshotName(number);
         _file = _disk.Open(name);
         BytesTotal += _file.Length;
-        if (!LogHeader.TryRead(_file, LogFileKind.Snapshot, number, _replica, out var header)
-            || header.Before.Segment < 1)
+        if (LogHeader.Read(_file, LogFileKind.Snapshot, number, _replica, PassOrThrow)
+            is not { Before.Segment: >= 1 } header)
         {
             var error = new CorruptLogException(name, 0, "the snapshot's header is damaged", Advice);
             _file.Dispose();
@@ -42,7 +42,9 @@ public sealed partial class Recovery
     {
         try
         {
-            if (!_snapshot!.Step(ref budget, sink))
+            // A log that begins again after the snapshot was built only on the part before the damage.
+            _snapshot!.SkipsLostBlocks = DefersDamage && !_acceptDamage && !IsSnapshotForgiven;
+            if (!_snapshot.Step(ref budget, sink))
                 return;
         }
         catch (CorruptLogException error) when (IsSnapshotForgiven)
@@ -50,7 +52,9 @@ public sealed partial class Recovery
             Report.Cut(
                 $"{error.File}, offset {error.Offset}: skipped the damaged rest of the snapshot, as accepted earlier.");
         }
-        _claim = _snapshot!.Claim;
+        if (_snapshot!.Skipped is { } damage)
+            ReportAccepted(damage, "The unreadable keys are loaded from the peers.");
+        _claim = _snapshot.Claim;
         Report.Bytes += _snapshot.Offset;
         _finishedBytes += _file!.Length;
         _snapshot = null;

@@ -30,15 +30,18 @@ public sealed partial class Recovery
         if (!_search!.Step(ref budget))
             return;
         Claim(_search.Claim);
+        // A claim of a later segment is for CheckLastSegment, which names the missing file.
+        if (_synced?.Synced is { } synced && synced.Segment == _end.Segment)
+            Claim(synced);
         var dirty = _search.DirtyEnd - _end.Offset;
         if (_search.ValidAt is { } at && WhyNoPowerCut() is { } why)
             throw Damage(_end.Offset, $"invalid record, followed by a valid one at offset {at}: {why}");
+        CheckLength(isTorn: dirty > 0);
         if (_claim > _end)
             throw Damage(
                 _end.Offset,
                 $"no valid record, but the log was synced up to offset {_claim.Offset} "
                     + $"of {LogFormat.SegmentName(_claim.Segment)}");
-        CheckLength(isTorn: dirty > 0);
         if (_search.ValidAt is { } hidden)
         {
             Report.CutHole = true;
@@ -53,9 +56,12 @@ public sealed partial class Recovery
                 $"{_chain[_index].Name}: discarded {dirty} bytes at offset {_end.Offset}: "
                     + "an incomplete record that was never synced.");
         }
+        CompareWithMark(_end.Offset);
         _search = null;
         _phase = Phase.Unfinished;
     }
+
+    private void CompareWithMark(long end) => Report.IsEndInDoubt |= _chain[_index].Header!.Value.MarkedEnd > end;
 
     // A disk that lost power may have kept what was written last and lost what was written before it, but nothing that
     // was synced. What a status has reported as synced is claimed by a synced record, which a single damage at

@@ -4,8 +4,8 @@ namespace KvStore.Core.Log.Reading;
 // steps, and answers LOADING in between. It truncates only what a power cut can leave of unsynced writes. It refuses
 // any other damage, and the node then begins a FolderRepair.
 //
-// Let E be the position of the first invalid record, and the claim the greatest synced position that any record states.
-// A hole is an invalid record that is followed by valid ones.
+// Let E be the position of the first invalid record, and the claim the greatest synced position that any record or the
+// marker states. A hole is an invalid record that is followed by valid ones.
 //
 //   E is before the claim                                                          refuse
 //   a segment after E's unsealed one has a valid record                            refuse
@@ -25,15 +25,14 @@ namespace KvStore.Core.Log.Reading;
 //   claim, but never both, so recovery detects it.
 // * Under "always", replies follow the fsync immediately, so any hole may contain acknowledged data. The boot id, which
 //   some containers regenerate, is too weak as evidence there.
-// * A vote waits for one sync under every policy. Under "interval" and "never" its claim is written before it leaves,
-//   but not synced. So recovery misses the corruption of a vote only if the power also fails before the next sync.
+// * A vote waits for one sync under every policy, and that sync also stores its own end in the segment's header
+//   (VoteMark). A log that ends before this mark, but not before the claim, is in doubt: the power failed during the
+//   sync, or the vote was sent and then damaged. Recovery truncates it, and the voter counts as one that has lost data.
+//   This is protocol-aware recovery (Alagappan and others, 2018).
 //
 // Recovery cannot detect:
-// * an older copy of the folder, or the loss of the log's end in a folder without its marker,
-// * last records that were overwritten with zeros, or cut off beyond the allocated size before the segment was sealed,
-// * a flipped bit in the very last record,
-// * corruption of the last two fsync intervals before a crash, if the system also rebooted (it truncates and warns), or
-// * corruption of a clock reservation, if the power fails before the next record is on disk.
+// * an older copy of the folder, or of a segment together with the marker,
+// * the loss of writes below consensus, or of a clock reservation, in the last sync before a power cut.
 
 /// <summary>
 /// Reads a data folder at the start: the newest snapshot, then the log from where it began. In steps, so that the owner
@@ -67,6 +66,7 @@ public sealed partial class Recovery : IDisposable
     private readonly List<string> _leftovers = [];
     private readonly List<string> _markers = [];
     private SegmentMarker _marker;
+    private SyncedMark? _synced;
     private Phase _phase;
     private SegmentChain _files = null!;
     private List<Segment> _chain = [];
@@ -120,6 +120,17 @@ public sealed partial class Recovery : IDisposable
 
     /// <summary>Bytes of all files, known after the first step.</summary>
     public long BytesTotal { get; private set; }
+
+    private LogOwner Owner
+    {
+        get
+        {
+            var owner = _synced?.Owner ?? default;
+            // A power cut alone must need no operator, and any lower bound will do.
+            var isOnlyInDoubt = Report is { IsEndInDoubt: true, AcceptedDamage: false };
+            return isOnlyInDoubt ? owner with { LastEntry = owner.LastEntry ?? 0 } : owner;
+        }
+    }
 
     private long Offset => _snapshot?.Offset ?? _reader?.Offset ?? 0;
 
@@ -208,9 +219,11 @@ public sealed partial class Recovery : IDisposable
                 // The names are in order, so the newest comes last.
                 _marker = marker;
                 _markers.Add(name);
+                using var file = _disk.Open(name);
+                _synced = SyncedMark.Newer(_synced, SyncedMark.Read(file, _replica));
             }
         }
-        _files = SegmentChain.Read(_disk.Files, _disk.Open, _replica);
+        _files = SegmentChain.Read(_disk.Files, _disk.Open, _replica, PassOrThrow);
         Report.WasEmpty = newest == 0 && _files.Files.Count == 0;
         BytesTotal = _files.Files.Sum(static s => s.Length);
         // Not the number of one that was not completed: its file is deleted when the next may be under way already.
@@ -242,6 +255,13 @@ public sealed partial class Recovery : IDisposable
     private bool MayPass(CorruptLogException error) =>
         _acceptDamage || (DefersDamage && !error.What.StartsWith(Malformed, StringComparison.Ordinal));
 
+    private void PassOrThrow(CorruptLogException error)
+    {
+        if (!MayPass(error))
+            throw error;
+        ReportAccepted(error);
+    }
+
     // The damage ends the log: what was applied before it stays.
     private void Accept(CorruptLogException error)
     {
@@ -253,12 +273,12 @@ public sealed partial class Recovery : IDisposable
         Complete();
     }
 
-    private void ReportAccepted(CorruptLogException error)
+    private void ReportAccepted(CorruptLogException error, string? outcome = null)
     {
         Report.AcceptedDamage = true;
         if (!_acceptDamage)
             Report.DeferredDamage ??= error;
-        var outcome = _acceptDamage
+        outcome ??= _acceptDamage
             ? "Accepted because kv.log.accept-damage is on: the log is cut there."
             : "The log is cut there, and the unreadable data is loaded from the peers.";
         Report.Cut($"{error.File}, offset {error.Offset}: {error.What}. {outcome}");
@@ -282,6 +302,7 @@ public sealed partial class Recovery : IDisposable
         Tail = new LogTail(_replica, _end, next, _file, UnsyncedSeal(), kept, _nextSnapshot, _snapshots, _leftovers)
         {
             Claimed = _claim,
+            Owner = Owner,
             Markers = _markers,
         };
         _phase = Phase.Done;
@@ -299,6 +320,8 @@ public sealed partial class Recovery : IDisposable
     /// <summary>Counts what goes by.</summary>
     private sealed class CountingSink(ILogSink sink, RecoveryReport report) : ILogSink
     {
+        public bool TrySkipTo(ReadOnlyMemory<byte> items) => sink.TrySkipTo(items);
+
         public ItemCounts Apply(ReadOnlyMemory<byte> items, int version)
         {
             var counts = sink.Apply(items, version);

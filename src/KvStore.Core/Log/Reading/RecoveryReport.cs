@@ -43,6 +43,9 @@ public sealed class RecoveryReport
     /// <summary>True when whole records were cut, behind a hole that a power cut left.</summary>
     public bool CutHole { get; internal set; }
 
+    /// <summary>True when the log ends within a sync that peers may have relied on: it is torn, or damaged.</summary>
+    public bool IsEndInDoubt { get; internal set; }
+
     /// <summary>A line for each thing that was cut: which file, which bytes, why.</summary>
     public IReadOnlyList<string> Cuts => _cuts;
 

@@ -21,19 +21,23 @@ public sealed class SalvageReader(IReadOnlyList<string> names, Func<string, IDis
     private LogPosition _replayFrom;
     private LogPosition _claim;
     private LogPosition _end;
+    private LogPosition _lastRecordEnd;
     private bool _isAfterGap;
 
     // The segment that must come next; 0 while the current file has shown no end.
     private long _next;
-
-    /// <summary>Is shown the first record of each damaged place, if only its payload is damaged.</summary>
-    public Action<DamagedRecord>? OnDamaged { get; init; }
 
     /// <inheritdoc/>
     public int Gaps { get; private set; }
 
     /// <summary>True until the log begins.</summary>
     public bool IsInSnapshot { get; private set; } = true;
+
+    /// <summary>After the last step: what the marker has recorded of the log's owner.</summary>
+    public LogOwner Owner { get; private set; }
+
+    /// <summary>After the last step: whether a record is readable at or after the last known sync.</summary>
+    public bool ReachesLastSync => _lastRecordEnd >= _claim;
 
     /// <summary>After the last step: whether the log has no gap, and its end shows no loss.</summary>
     public bool IsLogWhole { get; private set; }
@@ -78,7 +82,13 @@ public sealed class SalvageReader(IReadOnlyList<string> names, Func<string, IDis
         IsInSnapshot = false;
         var (gaps, hasEnd) = (Gaps, false);
         var marker = names.Select(SegmentMarker.Parse).LastOrDefault(static m => m is not null);
-        foreach (var (number, endOffset) in SegmentChain.Read(names, open, replica).Uncut(_replayFrom.Segment))
+        if (marker is { } current)
+        {
+            using var file = open(current.Name);
+            var mark = SyncedMark.Read(file, replica) ?? default;
+            (_claim, Owner) = (mark.Synced > _claim ? mark.Synced : _claim, mark.Owner);
+        }
+        foreach (var (number, endOffset) in SegmentChain.Read(names, open, replica, Ignore).Uncut(_replayFrom.Segment))
         {
             var header = Open(LogFormat.SegmentName(number), LogFileKind.Segment, number);
             var follows = number == _next || (_next == 0 && header?.Before == _end);
@@ -88,7 +98,7 @@ public sealed class SalvageReader(IReadOnlyList<string> names, Func<string, IDis
             foreach (var bytes in ReadFile(new(number, offset), endOffset, header))
                 yield return bytes;
             if (follows)
-                hasEnd = !_isAfterGap && _next == 0 && _claim <= _end
+                hasEnd = !_isAfterGap && _next == 0 && _claim <= _end && header?.MarkedEnd <= _end.Offset
                     && number >= marker?.Segment && _file!.Length >= marker.Value.SizeBytes;
         }
         IsLogWhole = hasEnd && Gaps == gaps;
@@ -103,12 +113,11 @@ public sealed class SalvageReader(IReadOnlyList<string> names, Func<string, IDis
             if (reader.TryRead(out var record, out var payload))
             {
                 _end = new(from.Segment, reader.Offset);
+                _lastRecordEnd = IsInSnapshot ? default : _end;
                 Take(record, payload, header?.Version ?? LogFormat.Version);
                 yield return record.Size;
                 continue;
             }
-            if (OnDamaged is not null && DamagedRecord.At(_file!, reader.Offset) is { } damaged)
-                OnDamaged(damaged);
             var search = new DamageSearch(_file!, from.Segment, reader.Offset);
             for (long budget = 1; !search.Step(ref budget) && search.ValidAt is null; budget = 1)
                 yield return SearchBytes;
@@ -145,6 +154,11 @@ public sealed class SalvageReader(IReadOnlyList<string> names, Func<string, IDis
     {
         _file?.Dispose();
         _file = open(name);
-        return LogHeader.TryRead(_file, kind, number, replica, out var header) ? header : null;
+        return LogHeader.Read(_file, kind, number, replica, Ignore);
+    }
+
+    private static void Ignore(CorruptLogException misplacedHeader)
+    {
+        // The records carry their own file's number in their checksums.
     }
 }

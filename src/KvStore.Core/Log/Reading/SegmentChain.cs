@@ -41,7 +41,15 @@ internal sealed class SegmentChain
     private Segment? Newest => _files.Values.LastOrDefault(static s => s.Header is not null);
 
     /// <summary>Reads the headers of the segments among the files, which are in ordinal order.</summary>
-    public static SegmentChain Read(IEnumerable<string> names, Func<string, IDiskFile> open, ReplicaId replica)
+    /// <param name="names">The files.</param>
+    /// <param name="open">Opens one of them.</param>
+    /// <param name="replica">Whose they must be.</param>
+    /// <param name="onMisplaced">Decides about the header of another file; by default, that is an error.</param>
+    public static SegmentChain Read(
+        IEnumerable<string> names,
+        Func<string, IDiskFile> open,
+        ReplicaId replica,
+        Action<CorruptLogException>? onMisplaced = null)
     {
         var chain = new SegmentChain();
         foreach (var name in names)
@@ -49,8 +57,8 @@ internal sealed class SegmentChain
             if (!LogFormat.TrySegment(name, out var number))
                 continue;
             using var file = open(name);
-            var isValid = LogHeader.TryRead(file, LogFileKind.Segment, number, replica, out var header);
-            chain.Add(new(number, isValid ? header : null, file.Length));
+            var header = LogHeader.Read(file, LogFileKind.Segment, number, replica, onMisplaced ?? (e => throw e));
+            chain.Add(new(number, header, file.Length));
         }
         return chain;
     }

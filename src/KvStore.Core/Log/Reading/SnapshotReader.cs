@@ -10,7 +10,8 @@ internal sealed class SnapshotReader(IDiskFile file, long number, int version)
 {
     private const int EndPayloadBytes = 2 * sizeof(long);
 
-    private readonly RecordReader _reader = new(file, number, LogHeader.Size);
+    private RecordReader _reader = new(file, number, LogHeader.Size);
+    private DamageSearch? _search;
     private long _blocks;
     private long _items;
 
@@ -19,6 +20,12 @@ internal sealed class SnapshotReader(IDiskFile file, long number, int version)
 
     /// <inheritdoc cref="Recovery.Replayed"/>
     public StoredItems? Replayed { get; init; }
+
+    /// <summary>Whether to go on after unreadable blocks, if <see cref="ILogSink.TrySkipTo"/> allows it.</summary>
+    public bool SkipsLostBlocks { get; set; }
+
+    /// <summary>The first damage that was skipped; null for none.</summary>
+    public CorruptLogException? Skipped { get; private set; }
 
     /// <summary>Bytes read.</summary>
     public long Offset => _reader.Offset;
@@ -33,7 +40,10 @@ internal sealed class SnapshotReader(IDiskFile file, long number, int version)
         {
             var offset = _reader.Offset;
             if (!_reader.TryRead(out var record, out var payload))
-                throw Damage(offset, offset >= file.Length ? "the snapshot is truncated" : "the snapshot is damaged");
+            {
+                Skip(offset, ref budget, sink);
+                continue;
+            }
             budget -= record.Size;
             Claim = record.Synced > Claim ? record.Synced : Claim;
             switch (record.Kind)
@@ -52,6 +62,37 @@ internal sealed class SnapshotReader(IDiskFile file, long number, int version)
         return false;
     }
 
+    private void Skip(long offset, ref long budget, ILogSink sink)
+    {
+        var damage = Damage(offset, offset >= file.Length ? "the snapshot is truncated" : "the snapshot is damaged");
+        if (!SkipsLostBlocks || version != LogFormat.Version)
+            throw damage;
+        _search ??= new DamageSearch(file, number, offset);
+        long window = 1;
+        var isOver = _search.Step(ref window);
+        budget += window - 1;
+        if (!isOver && _search.ValidAt is null)
+            return;
+        if (_search.ValidAt is not { } next || !TrySkipTo(next, sink))
+            throw Skipped ?? damage;
+        (_reader, _search) = (new(file, number, next), null);
+        Skipped ??= damage;
+    }
+
+    private bool TrySkipTo(long offset, ILogSink sink)
+    {
+        if (!new RecordReader(file, number, offset).TryRead(out var record, out var items))
+            return false;
+        try
+        {
+            return record.Kind == LogRecordKind.Block && sink.TrySkipTo(items);
+        }
+        catch (FormatException error)
+        {
+            throw Damage(offset, Recovery.Malformed + error.Message.TrimEnd('.'));
+        }
+    }
+
     private void ApplyItems(ReadOnlyMemory<byte> payload, ILogSink sink, long offset)
     {
         try
@@ -67,9 +108,10 @@ internal sealed class SnapshotReader(IDiskFile file, long number, int version)
 
     private void CheckEnd(ReadOnlySpan<byte> payload, long offset)
     {
-        if (payload.Length != EndPayloadBytes
-            || BinaryPrimitives.ReadInt64LittleEndian(payload) != _blocks
-            || BinaryPrimitives.ReadInt64LittleEndian(payload[sizeof(long)..]) != _items)
+        var hasTotals = payload.Length == EndPayloadBytes
+            && BinaryPrimitives.ReadInt64LittleEndian(payload) == _blocks
+            && BinaryPrimitives.ReadInt64LittleEndian(payload[sizeof(long)..]) == _items;
+        if (!hasTotals && Skipped is null)
         {
             throw Damage(
                 offset, $"the snapshot's totals do not match the {_blocks} blocks and {_items} items read");

@@ -35,7 +35,7 @@ public sealed class Scrubber(IDisk disk, LogWriter log, SnapshotWriter snapshots
     /// <summary>The file, offset and kind of the last finding; null for none.</summary>
     public string? LastDamage { get; private set; }
 
-    /// <summary>The file of the last finding; null for none, or if its bytes were reconstructed.</summary>
+    /// <summary>The file of the last finding; null for none.</summary>
     public string? DamagedFile { get; private set; }
 
     /// <summary>True from a finding until a snapshot has replaced the files.</summary>

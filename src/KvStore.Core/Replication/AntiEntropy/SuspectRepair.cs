@@ -41,6 +41,9 @@ internal sealed class SuspectRepair(ReplicaContext context, Contents contents, M
 
     private Keyspace Keyspace => contents.Keyspace;
 
+    // The slots of a snapshot's lost blocks lack entries, but those that they have are sound.
+    private bool AreEntriesSound => context.Stage.Salvage?.LostPosition is not null;
+
     /// <summary>
     /// Takes out of <paramref name="differing"/> what the donor can't be asked for, and says what is to be repaired.
     /// </summary>
@@ -60,6 +63,9 @@ internal sealed class SuspectRepair(ReplicaContext context, Contents contents, M
                 session.Skip();
             }
         }
+        // A donor that is behind a damaged snapshot cannot show what its lost blocks had.
+        if (context.Stage.Salvage?.LostPosition is { } lost && !reply.Vector.CoversCollected(lost))
+            return;
         foreach (var slot in Keyspace.SuspectSlots.Where(s => IsCompared(s) && !reply.Suspects.Contains(s)))
         {
             if (differing.Contains(slot))
@@ -112,6 +118,8 @@ internal sealed class SuspectRepair(ReplicaContext context, Contents contents, M
             return RestoreAbsent(repair, slot, theirs, record);
         if (mine.Version > record.Version)
         {
+            if (AreEntriesSound)
+                return false;
             if (!IsRefuted(repair, mine))
             {
                 if (!Keyspace.IsNewerThanSuspicion(slot, mine.Version))
@@ -136,7 +144,9 @@ internal sealed class SuspectRepair(ReplicaContext context, Contents contents, M
     /// </summary>
     private bool RestoreAbsent(SlotRepair repair, int slot, VersionVector theirs, in EntryRecord record)
     {
-        if (!contents.IsCollected(record) || record.Kind != RecordKind.Value)
+        // An expired entry may stand for a renewed value that the donor has yet to fetch.
+        var mayBeLost = record.Kind == RecordKind.Value || (record.Kind == RecordKind.Expired && AreEntriesSound);
+        if (!contents.IsCollected(record) || !mayBeLost)
             return stream.Merge(record);
         if (theirs.CoversCollected(context.Watermark.Collected))
             return contents.Apply(record, out _);
@@ -174,7 +184,7 @@ internal sealed class SuspectRepair(ReplicaContext context, Contents contents, M
     {
         public bool MayStay(ReadOnlySpan<byte> key, in EntryView entry)
         {
-            if (repair.Shown.Contains(owner.KeyHash(key)))
+            if (owner.AreEntriesSound || repair.Shown.Contains(owner.KeyHash(key)))
                 return true;
             // The donor has collected the deletion. It is not for this replica to forget it before it may, and it does
             // no harm.

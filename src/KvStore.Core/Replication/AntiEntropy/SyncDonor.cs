@@ -259,6 +259,10 @@ internal sealed class SyncDonor(
 
     private bool MayDonate(IncarnationId replica)
     {
+        // A loading replica would take this keyspace for a whole one.
+        var hasLostSlots = context.Stage.Salvage is not null && contents.Keyspace.SuspectSlots.Count > 0;
+        if (hasLostSlots && peers.Find(replica) is not { Ready: true })
+            return false;
         if (registrations.Synced.IsCurrent(replica))
             return true;
         context.Outbox.SendAtOnce(replica, new RegistryUpdate(context.Identity.Incarnation, registrations.Registry));

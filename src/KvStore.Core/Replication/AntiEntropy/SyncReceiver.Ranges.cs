@@ -62,6 +62,9 @@ internal sealed partial class SyncReceiver
         MergeFlushVersion(session, reply.FlushVersion);
         if (reply.Partition == DigestRequest.Root)
         {
+            // The donor's vector covers the entries that it has lost, and equal digests would not show those.
+            if (session.DonorVote.IsDamaged && reply.Suspects.Count > 0)
+                session.Skip();
             session.Compare(reply.Digests, contents.Keyspace);
             session.Ranges.Clear();
             var ranges = session.IsBackground ? 1 : context.Settings.TransferWindow;

@@ -1,3 +1,5 @@
+using KvStore.Core.Versioning;
+
 namespace KvStore.Core.Replication.Consensus;
 
 /// <content>Installs a new epoch: gathers sync sessions and tails from other replicas until they suffice.</content>
@@ -58,6 +60,9 @@ internal sealed partial class Electorate
         var promised = _gathered.Values.Select(static donor => donor.Promised).DefaultIfEmpty().Max();
         if (promised > tail.Promised)
             tail.Promise(promised);
+        // A majority may have lost the promise that deposed a leader. Each leader's own promise is among those above.
+        if (IsDamaged && !HasWitnesses)
+            tail.Promise(new VersionStamp(tail.Promised.Clock + 1, context.Identity.Incarnation));
         tail.NoteInstalled();
         Record(_epoch);
     }
@@ -84,7 +89,7 @@ internal sealed partial class Electorate
 
     private bool HasSyncedWithEnough()
     {
-        if (HasSyncedWithAll() && !AwaitsConsent)
+        if (HasSyncedWithAll() && (!IsDamaged || HasEveryCommit))
             return true;
         return HasSyncedWithInstalled() || HasSyncedWithMajorities();
     }

@@ -95,7 +95,8 @@ internal sealed partial class Electorate(
         : 0;
 
     /// <summary>Whether this replica votes at the moment.</summary>
-    public bool IsVoting => context.Stage is { IsServing: true, IsDisputed: false } && IsEpochInstalled && IsVoter;
+    public bool IsVoting =>
+        context.Stage is { AnswersClients: true, IsDisputed: false } && IsEpochInstalled && IsVoter;
 
     /// <summary>True while this voter needs sync sessions before it can vote.</summary>
     public bool IsInstalling => !IsEpochInstalled && IsVoter;
@@ -119,8 +120,18 @@ internal sealed partial class Electorate(
             if (waiting.Count == 0 && !AwaitsVote)
                 return null;
             var reason = DescribeWait(waiting);
+            return Absent is { } absent ? $"{reason} (not reachable: {absent})" : reason;
+        }
+    }
+
+    /// <summary>The names of the present and former voters that are not heard; null for none.</summary>
+    public string? Absent
+    {
+        get
+        {
+            Refresh();
             var absent = Array.FindAll(_everVoted, v => StateOf(v) is null);
-            return absent.Length == 0 ? reason : $"{reason} (not reachable: {Names(absent)})";
+            return absent.Length == 0 ? null : Names(absent);
         }
     }
 
@@ -235,7 +246,7 @@ internal sealed partial class Electorate(
         if (registry.Hash == _registry)
             return;
         _registry = registry.Hash;
-        _everVoted = [.. registry.EverVoted.Where(static e => !e.Forgotten).Concat(registry.ReservedVotes)];
+        _everVoted = [.. registry.PossibleAcceptors];
         _reserved = registry.ReservedVotes.Count();
         _voters = Array.FindAll(_everVoted, static e => e.Votes && !e.Forgotten);
         var names = new List<byte>();
@@ -246,7 +257,8 @@ internal sealed partial class Electorate(
             Add(names, ((ulong)entry.VoteChanges << 1) + (entry.IsGone ? 1UL : 0));
         }
         var epoch = Math.Max(1, ByteHash.Of(CollectionsMarshal.AsSpan(names), HashSeed));
-        if (epoch != _epoch)
+        // A restart changes the registry too. That voter may have lost a commit which another had fetched only from it.
+        if (epoch != _epoch || IsDamaged)
             _gathered.Clear();
         _epoch = epoch;
     }

@@ -303,6 +303,10 @@ internal sealed class Proposer(
         // A term belongs to one incarnation, and lasts only while that claims the leadership.
         if (!leadership.IsClaiming || term.Stamp.Incarnation != Self)
             return true;
+        // Voters that have lost a promise replace it by one above each voter's, which may be below this leader's.
+        var mayVoterHaveRestarted = term.Registry != 0 && term.Registry != electorate.Registry;
+        if (mayVoterHaveRestarted && electorate.Find(Self) is null)
+            return true;
         // Its promises no longer count once the voters have changed, or this replica has promised a higher term.
         return term.Epoch != electorate.Epoch || term.Stamp < tail.Promised;
     }

@@ -27,9 +27,18 @@ internal sealed class Tail(
     /// <summary>The clock of that mutation.</summary>
     public ulong CommittedClock => origins.Find(registrations.CommitOrigin)?.Clock ?? 0;
 
-    /// <summary>The last committed mutation that is applied beyond a gap; the default if there is no gap.</summary>
-    public OriginMark LastBeyond =>
-        origins.Find(registrations.CommitOrigin)?.Beyond is [.., var last] ? new(last.Last, last.Clock) : default;
+    /// <summary>The last mutation beyond a gap that is known to be committed; the default if there is no gap.</summary>
+    public OriginMark LastBeyond
+    {
+        get
+        {
+            var beyond = origins.Find(registrations.CommitOrigin)?.Beyond;
+            OriginMark applied = beyond is [.., var last] ? new(last.Last, last.Clock) : default;
+            // An entry is proposed only after all earlier ones were committed.
+            var beforeTail = Undecided.Number - 1;
+            return beforeTail > Math.Max(Committed, applied.Number) ? new(beforeTail, _lowestClock - 1) : applied;
+        }
+    }
 
     /// <summary>The undecided entry; null for none.</summary>
     public Proposal? Proposal

@@ -12,6 +12,9 @@ internal sealed class Durability(ReplicaContext context)
     /// <summary>The mutations that a voter may vouch for.</summary>
     public VersionVector Recorded => Vector.Recorded;
 
+    /// <summary>The mutations on disk.</summary>
+    public VersionVector Synced => Vector.Synced;
+
     private SyncedValue<VersionVector> Vector => field ??= Track(VersionVector.Empty);
 
     private SyncedValue<ReplicaRegistry> Registry => field ??= Track(ReplicaRegistry.Empty);

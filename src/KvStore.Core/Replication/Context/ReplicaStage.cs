@@ -25,7 +25,7 @@ internal abstract record LifecycleState
     /// <summary>Its keyspace is complete: it lacks only the writes since it served, or since it loaded.</summary>
     public sealed record CatchingUp : LifecycleState;
 
-    /// <summary>It answers clients, acknowledges, and donates.</summary>
+    /// <summary>It acknowledges and donates. Except during a pooled repair, it answers clients.</summary>
     public sealed record Serving : LifecycleState;
 }
 
@@ -42,6 +42,9 @@ internal sealed class ReplicaStage
     public bool IsSettingAside => Recovered is SettingAside;
 
     public bool IsServing => State is Serving;
+
+    /// <summary>False also during a pooled repair, in which the replica serves only its peers.</summary>
+    public bool AnswersClients => IsServing && Salvage is null;
 
     public bool IsComplete => Progress is CatchingUp or Serving;
 
@@ -97,9 +100,10 @@ internal sealed class ReplicaStage
         NeedsDonor = true;
     }
 
-    public void ResumeRecovery()
+    /// <summary>The keyspace before the damage is the basis of a pooled repair.</summary>
+    public void WaiveDonor()
     {
-        Require(IsRecovering, "resume its recovery");
+        CorruptStateException.ThrowUnless(IsComplete, "An incomplete keyspace needs a donor.");
         NeedsDonor = false;
     }
 
@@ -195,7 +199,10 @@ internal sealed class ReplicaStage
         if (progress is Joining)
             EndTruncation();
         if (progress is Joining && Salvage is { } salvage)
-            Salvage = new(salvage.Origins);
+        {
+            Salvage = new(salvage.Origins, salvage.IsPooled);
+            NeedsDonor |= salvage.IsPooled;
+        }
         Enter(IsSettingAside ? new SettingAside(progress) : progress);
     }
 

@@ -11,6 +11,9 @@ public readonly record struct Survivors(int Witnesses, Voters Voters)
     /// <summary>They have every commit that it is known to have.</summary>
     public bool HaveAllCommits { get; init; }
 
+    /// <summary>All voters are present, intact or not, and one has a keyspace to which the others can add.</summary>
+    public bool CanPool { get; init; }
+
     /// <summary>Whether every majority of the voters includes a witness, and so every commit had one.</summary>
     public bool AreEnough => Witnesses > 0 && Voters.MeetsEveryMajority(Witnesses);
 }

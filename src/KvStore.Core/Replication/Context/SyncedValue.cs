@@ -28,7 +28,7 @@ internal sealed class SyncedValue<T>(T initial, bool hasLog) : ISyncedValue
     /// <summary>The last value on disk.</summary>
     public T Synced => hasLog ? _synced : Written;
 
-    /// <summary>The last value whose sync a later record claims. That record may not be synced yet.</summary>
+    /// <summary>The last value whose sync the log has marked, so that recovery would notice its loss.</summary>
     public T Recorded => hasLog ? _recorded : Written;
 
     /// <summary>The last value whose sync is itself recorded on disk, so that recovery would detect its loss.</summary>

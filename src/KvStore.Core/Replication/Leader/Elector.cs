@@ -123,7 +123,7 @@ internal sealed class Elector
                 return false;
             if (_median.IsOwnOff)
                 return false;
-            return _context.Stage.IsServing && _peers.Guard.Refusal is null;
+            return _context.Stage.AnswersClients && _peers.Guard.Refusal is null;
         }
     }
 

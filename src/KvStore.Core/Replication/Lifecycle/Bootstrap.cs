@@ -37,6 +37,10 @@ internal sealed class Bootstrap(
         _ => returns.Held.BlocksLoading,
     };
 
+    // The damaged voters then exchange what they lack, as after a partition.
+    private bool PoolsOwnKeyspace =>
+        context.Stage is { Salvage.IsPooled: true, NeedsDonor: false, IsComplete: true, Truncation: null };
+
     private bool HasOnlyPart => context.Stage switch
     {
         { IsComplete: true } or { Salvage: not null } => false,
@@ -67,6 +71,11 @@ internal sealed class Bootstrap(
             _target = null;
             return;
         }
+        if (PoolsOwnKeyspace)
+        {
+            BeginAlone();
+            return;
+        }
         if (MayServeWithoutDonor())
             BecomeReady();
         if (context.Stage.IsServing || receiver.SyncSession is not null)
@@ -94,7 +103,7 @@ internal sealed class Bootstrap(
         if (!TryRegister() || !context.Stage.IsComplete)
             return;
         context.Stage.Salvage?.IsDue = true;
-        if (context.Stage.Salvage is not null)
+        if (context.Stage.Salvage is { IsShared: false })
             return;
         if (!groups.IsMapCurrent)
             return;

@@ -12,6 +12,9 @@ public enum DiscardVerdict
     /// <summary>The survivors have every commit.</summary>
     Outvoted,
 
+    /// <summary>All voters are present, and put their readable records together before any answers a client.</summary>
+    Pooled,
+
     /// <summary>It belongs to a database that was founded by accident, or that nobody can load any more.</summary>
     Superseded,
 

@@ -7,6 +7,7 @@ namespace KvStore.Core.Replication.Lifecycle;
 // * an operator has chosen the peers that would survive it;
 // * they have everything that it has;
 // * enough of them are intact voters, with all its commits;
+// * the data is unreadable, and all voters are present to supply it;
 // * its database is an accident beside theirs, or nobody serves it any more; or
 // * it is a part of a load, and the folder has a complete keyspace.
 //
@@ -55,6 +56,7 @@ public static class DiscardRule
     {
         { HaveAllWrites: true } => DiscardVerdict.Covered,
         { AreEnough: true, HaveAllCommits: true } => DiscardVerdict.Outvoted,
+        { CanPool: true } => DiscardVerdict.Pooled,
         _ => DiscardVerdict.Keep,
     };
 

@@ -213,6 +213,8 @@ internal sealed class ReplicaLife
         if (_context.Stage.Salvage is not null && !_collector.TryAdopt(status))
         {
             _repairs.Receiver.Abandon();
+            if (_context.Stage.IsServing)
+                _context.Stage.Rebuild();
             _returns.Rebuild.ClearContents();
         }
         if (!_collector.TryAdopt(status))

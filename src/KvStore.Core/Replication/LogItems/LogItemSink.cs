@@ -19,4 +19,7 @@ public abstract class LogItemSink : ILogSink
         }
         return counts;
     }
+
+    /// <inheritdoc/>
+    public virtual bool TrySkipTo(ReadOnlyMemory<byte> items) => false;
 }

@@ -52,7 +52,7 @@ public sealed class Definitions
     /// True while <see cref="Current"/> may lack users: the log is replayed, or is damaged and a peer will send them.
     /// </summary>
     public bool IsRestoring => _context.Stage.IsRecovering
-        || (IsDamaged && !IsConfirmed && (_context.Stage.NeedsDonor || _peers.Serving().Any()));
+        || (IsDamaged && !IsConfirmed && HasRepairingPeer);
 
     /// <summary>True if the serving peers last reported these definitions, so no known change is missing.</summary>
     public bool MatchesPeers => _peers.Serving().All(peer => peer.DefinitionsHash == Current.Hash);
@@ -82,6 +82,9 @@ public sealed class Definitions
 
     // With a slot map, changes go to all groups, and heartbeats repair losses in place of statuses.
     private bool HasMap => _context.Map.Lineage != 0;
+
+    private bool HasRepairingPeer =>
+        _context.Stage is { NeedsDonor: true } or { Salvage.IsPooled: true } || _peers.Serving().Any();
 
     // A former leader that starts does not know yet whether its last changes are beyond a boundary.
     private bool MayRevokeIndexChanges => _context.CopyPromise is not null && !_context.Stage.IsServing;

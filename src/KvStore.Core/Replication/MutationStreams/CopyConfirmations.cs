@@ -69,6 +69,6 @@ internal sealed class CopyConfirmations(ReplicaContext context, Peers peers, Ori
     {
         var applied = origins.AppliedOf(origin);
         var durability = context.Durability;
-        return durability.SyncsAlways ? Math.Min(applied, durability.Recorded[origin].Number) : applied;
+        return durability.SyncsAlways ? Math.Min(applied, durability.Synced[origin].Number) : applied;
     }
 }

@@ -15,6 +15,9 @@ public sealed class FolderSurvey(SalvageReader reader, ReplicaId folder) : ItemR
     private long _heldBytes;
     private long _items;
     private long _unclaimedItems;
+
+    // The number of gaps so far, and of the items before the last one.
+    private (int Count, long Items) _gaps;
     private VersionVector? _snapshotPosition;
     private int _gapsBeforePosition;
 
@@ -73,6 +76,18 @@ public sealed class FolderSurvey(SalvageReader reader, ReplicaId folder) : ItemR
         Math.Max(number, Commits.Applied),
         static (last, range) => range.First <= last + 1 ? Math.Max(last, range.Last) : last);
 
+    /// <summary>Ends the survey. If the record of a rebuild is unreadable, the marker has the new identity.</summary>
+    public void Complete()
+    {
+        var marked = reader.Owner.Replica;
+        if (marked == ReplicaId.None || marked == ReplicaId || EarlierIds.Count > 0)
+            return;
+        Become(marked);
+        // Any gap may hide that record, and with it the end of the contents that the rebuild gave up.
+        if (!reader.IsLogWhole)
+            VoidItems = reader.ReachesLastSync ? Math.Max(VoidItems, _gaps.Items) : _items;
+    }
+
     /// <summary>Adds a peer's registry if it is of the same database; false otherwise.</summary>
     /// <param name="theirs">The registry.</param>
     /// <param name="name">This node's name.</param>
@@ -101,6 +116,8 @@ public sealed class FolderSurvey(SalvageReader reader, ReplicaId folder) : ItemR
     /// <inheritdoc/>
     public override void Apply(LogItem item)
     {
+        if (reader.Gaps > _gaps.Count)
+            _gaps = (reader.Gaps, _items);
         _items++;
         base.Apply(item);
     }

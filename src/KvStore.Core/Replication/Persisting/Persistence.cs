@@ -1,4 +1,3 @@
-using KvStore.Core.Log;
 using KvStore.Core.Log.Reading;
 
 namespace KvStore.Core.Replication.Persisting;
@@ -23,6 +22,9 @@ public sealed class Persistence
     private readonly ReplicaSnapshot _snapshot;
     private readonly ReplicaRecovery _recovery;
 
+    // The watermark of the last snapshot or load. The tombstones above it come back with the log.
+    private LoadSource _dropped = new(VersionVector.Empty, Clock: 0);
+
     internal Persistence(
         ReplicaContext context,
         Peers peers,
@@ -40,10 +42,14 @@ public sealed class Persistence
         _snapshot = new(context, _registrations, definitions, contents, stream, returns.Held, groups.Store, quorum);
         (_recovery, Rollback) = (recovery, rollback);
         Salvage = new(context, _registrations, definitions, contents, _origins, quorum, returns.Held, _recovery);
+        Pool = new(context, contents, _origins, quorum.Electorate, returns.Rebuild, LostBlocks);
     }
 
     /// <summary>The repair of a damaged folder.</summary>
     public Salvage Salvage { get; }
+
+    /// <summary>The part of a repair in which damaged voters mend each other.</summary>
+    public RepairPool Pool { get; }
 
     /// <summary>The return to the last complete keyspace after an interrupted load.</summary>
     public LoadRollback Rollback { get; }
@@ -105,11 +111,20 @@ public sealed class Persistence
     /// <summary>True while a replica with a damaged log has not caught up. It cannot be the first to serve.</summary>
     public bool NeedsDonor => _context.Stage.NeedsDonor;
 
+    /// <inheritdoc cref="Electorate.LastEntry"/>
+    public long? LastEntry
+    {
+        get => _quorum.Electorate.LastEntry;
+        set => _quorum.Electorate.LastEntry = value;
+    }
+
     /// <summary>Whether the replayed files were written with history turned on.</summary>
     public bool HasTimeMarkers { get; private set; }
 
     /// <summary>Whether that history has a state that a rebuild has discarded.</summary>
     public bool HasDiscardedHistory { get; private set; }
+
+    internal LostBlocks LostBlocks { get; } = new();
 
     private bool HasPendingItems => _origins.Pending.Length > 0 || _context.Outbox.HasUnwritten;
 
@@ -121,21 +136,31 @@ public sealed class Persistence
             HasTimeMarkers = true;
         else
             _recovery.Apply(item);
+        LostBlocks.Note(item);
+        if (item is ReadyItem)
+            _dropped = new(_context.Watermark.Collected, _context.Watermark.Clock);
     }
+
+    /// <summary>Reports unreadable blocks of the snapshot before these items; false if recovery must stop.</summary>
+    public bool TrySkipBlocks(IEnumerable<LogItem> next) => LostBlocks.TryNoteGap(next);
 
     /// <summary>Reports a loss that an operator has accepted. The replica votes once it has caught up.</summary>
     public void ForgetVote()
     {
-        _quorum.Electorate.Forget();
-        _groups.LoseVotes();
-        _quorum.Electorate.IsLossAccepted = !NeedsDonor;
+        LoseVotes();
+        _quorum.Electorate.IsLossAccepted = true;
+    }
+
+    /// <summary>Reports that the log may have lost votes. The replica serves, but votes only after syncing.</summary>
+    public void DoubtVote()
+    {
+        // Under an older protocol, a majority in doubt would need an operator after a mere power cut.
+        if (_context.Has(Capability.PooledRepairs))
+            LoseVotes();
     }
 
     /// <summary>Reports that an operator has accepted the recovered part of a damaged folder as the keyspace.</summary>
     public void AcceptPart() => _context.Founding.AcceptPart();
-
-    /// <summary>Reports that recovery has stopped at damage. This logs nothing, since it may yet be undone.</summary>
-    public void SuspendRecovery() => _context.Stage.RequireDonor();
 
     /// <summary>Creates the survey of this replica's damaged folder.</summary>
     public FolderSurvey CreateSurvey(SalvageReader reader) => new(reader, Folder)
@@ -145,21 +170,16 @@ public sealed class Persistence
             : long.MaxValue,
     };
 
-    /// <inheritdoc cref="Reconstruction.Begin"/>
-    public Reconstruction? Reconstruct(DamagedRecord record, FolderSurvey survey) =>
-        Reconstruction.Begin(_context, record, survey);
-
-    /// <summary>Creates the searches of this replica's data folder for its peers. The caller disposes them.</summary>
-    public CopySearches CreateCopySearches(IDisk disk) => new(_context, disk);
-
-    /// <summary>Undoes <see cref="SuspendRecovery"/>, because the damaged record is reconstructed.</summary>
-    public void ResumeRecovery() => _context.Stage.ResumeRecovery();
-
     /// <summary>Reports a loss that no operator has accepted: see <see cref="NeedsDonor"/>.</summary>
     public void RequireDonor()
     {
         _context.Stage.RequireDonor();
-        ForgetVote();
+        LoseVotes();
+        if (!_context.Stage.IsComplete)
+            return;
+        // A damaged peer may have lost deletions, and can get them from here while their tombstones stay.
+        _context.Watermark.Clear();
+        _contents.InheritWatermark(_dropped.Collected, _dropped.Clock);
     }
 
     /// <summary>Reports a complete copy outside the cluster, beside which this replica founds no database.</summary>
@@ -196,8 +216,8 @@ public sealed class Persistence
     }
 
     /// <summary>
-    /// Optionally reports that a claim of the last <see cref="SyncDone"/> is written, so that votes need not wait for a
-    /// second sync. Recovery would now detect a loss of the synced data, unless the power failed too.
+    /// Optionally reports that the last <see cref="SyncDone"/> has also marked its end, so that votes need not wait for
+    /// a second sync. Recovery would now notice a loss of the synced data.
     /// </summary>
     public void SyncRecorded()
     {
@@ -205,11 +225,13 @@ public sealed class Persistence
         _quorum.SyncRecorded();
     }
 
-    /// <summary>Reports that this claim is synced too, so that statuses may report the data as durable.</summary>
-    public void SyncClaimed()
+    /// <summary>Reports that a claim of that sync is synced too, so statuses may report the data as durable.</summary>
+    /// <param name="isMarked">Whether this implies <see cref="SyncRecorded"/>.</param>
+    public void SyncClaimed(bool isMarked = true)
     {
         _context.Durability.SyncClaimed();
-        SyncRecorded();
+        if (isMarked)
+            SyncRecorded();
         _quorum.SyncClaimed();
         _groups.SyncClaimed();
     }
@@ -237,4 +259,10 @@ public sealed class Persistence
 
     /// <summary>Ends a snapshot. A failed one must be ended too, or it blocks tombstone collection for ever.</summary>
     public void EndSnapshot() => _snapshot.End();
+
+    private void LoseVotes()
+    {
+        _quorum.Electorate.Forget();
+        _groups.LoseVotes();
+    }
 }

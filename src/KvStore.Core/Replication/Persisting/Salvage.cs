@@ -1,4 +1,5 @@
 using KvStore.Core.Log.Reading;
+using KvStore.Core.Memory;
 using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.Persisting;
@@ -15,10 +16,7 @@ namespace KvStore.Core.Replication.Persisting;
 // merged only if no damage precedes it.
 //
 // No commit is rolled back without consent. The replica votes again by the rules for a voter that has lost data
-// (docs/internals/consensus.md). If fewer than half of the voters are intact, or its commits still have a gap, it needs
-// kv keep or a peer that covered the damage. After sync sessions with all voters, it then commits the tail with the
-// highest term that fits the beginning of the gap, if a voter has one. It skips the rest of the gap, so that the later
-// numbers are not decided twice.
+// (docs/internals/consensus.md).
 
 /// <summary>
 /// Merges the intact records of a damaged folder into a keyspace that has caught up with a peer, as if they were late
@@ -35,6 +33,7 @@ public sealed class Salvage
     private readonly Quorum _quorum;
     private readonly HeldReturns _returns;
     private readonly ReplicaRecovery _recovery;
+    private readonly HashSet<byte[]> _renewedByTail = new(BytesComparer.Instance);
     private FolderSurvey _survey = null!;
     private Pass? _pass;
 
@@ -55,10 +54,17 @@ public sealed class Salvage
     /// <summary>The possible loss that an operator is asked to accept; null for none.</summary>
     public string? Question
     {
-        get => field ?? (_quorum.Electorate.AwaitsConsent
-            ? $"this node has lost data, and does not vote. All voters together reach commit {_quorum.Tail.Committed}, "
-                + "but later commits may be lost"
-            : null);
+        get
+        {
+            if (field is not null)
+                return field;
+            if (_quorum.Electorate.AwaitsConsent)
+                return $"this node has lost data, and does not vote. {_quorum.Electorate.Missing}";
+            var isPooling = _context.Stage.Salvage is { IsShared: true } && !IsAccepted;
+            return isPooling && _quorum.Electorate is { IsDamaged: true, Absent: { } absent }
+                ? $"this node has lost data, and waits for {absent}, which may have the only copy"
+                : null;
+        }
         set;
     }
 
@@ -112,7 +118,8 @@ public sealed class Salvage
     }
 
     /// <summary>Takes back the identity and the promises from after the damage, and withholds the vote.</summary>
-    public void Begin()
+    /// <param name="isPooled">Whether the replica takes part in a <see cref="RepairPool"/>.</param>
+    public void Begin(bool isPooled)
     {
         var id = _context.Identity.ReplicaId;
         if (id != _survey.ReplicaId && _survey.EarlierIds.Contains(id))
@@ -131,7 +138,7 @@ public sealed class Salvage
         _quorum.Electorate.Forget();
         foreach (var found in _survey.Returns.Values)
             Restore(found);
-        _context.Stage.Salvage = new(_survey.Origins.Keys);
+        _context.Stage.Salvage = new(_survey.Origins.Keys, isPooled);
     }
 
     /// <summary>Merges about so many bytes.</summary>
@@ -149,18 +156,15 @@ public sealed class Salvage
         pending.IsMerged = !IsPossible || _pass.Reader.Step(byteBudget, _pass);
         if (!IsPossible || !pending.IsMerged)
             return;
+        var lacksTailValues = AcceptTail(pending);
         // A value that has expired at the donor counts as missing only after its renewal, which is a later record.
-        if (!_pass.IsSecond && _contents.Keyspace.Missing.Now > 0)
+        if (!_pass.IsSecond && (_contents.Keyspace.Missing.Now > 0 || lacksTailValues))
         {
             Close();
             (_pass, pending.IsMerged) = (new(this, pending, open()) { IsSecond = true }, false);
             return;
         }
         _definitions.Merge(_survey.Definitions);
-        // A tail after unreadable commits would refuse the entries that take their numbers.
-        if (_survey.Tail is { Entry: var entry } tail && entry.Origin == _registrations.CommitOrigin
-            && _origins.Of(entry.Origin).Holds(entry.First - 1))
-            _quorum.Tail.Accept(tail);
     }
 
     /// <summary>Lets the replica serve.</summary>
@@ -187,6 +191,21 @@ public sealed class Salvage
             found.Item = found.Item with { Phase = ReturnPhase.Saving, Obstacle = MergeObstacle.UnknownCutoff };
             _returns.Add(found);
         }
+    }
+
+    // Returns whether the tail renews values that have expired here.
+    private bool AcceptTail(PendingSalvage pending)
+    {
+        if (_survey.Tail is not { Entry: var entry } tail || entry.Origin != _registrations.CommitOrigin)
+            return false;
+        // A tail after unreadable commits would refuse the entries that take their numbers. A pool fills the gap first.
+        if (!pending.IsPooled && !_origins.Of(entry.Origin).Holds(entry.First - 1))
+            return false;
+        _quorum.Tail.Accept(tail);
+        _renewedByTail.Clear();
+        if (_quorum.Tail.Proposal is { } stored)
+            _renewedByTail.UnionWith(_contents.Renewals.KeepAndListDropped(stored.Entry));
+        return _renewedByTail.Count > 0;
     }
 
     private void Merge(LogItem item, bool isAfterGap)
@@ -243,15 +262,19 @@ public sealed class Salvage
 
     private void RestoreMissing(SingleRecords records)
     {
-        var values = new RecordBuffer();
+        var (values, renewed) = (new RecordBuffer(), new RecordBuffer());
         foreach (var record in records)
         {
+            if (_renewedByTail.GetAlternateLookup<ReadOnlySpan<byte>>().Contains(record.Key))
+                renewed.Add(record, IncarnationId.None);
             if (record.Kind == RecordKind.Value && _contents.Keyspace.TryGet(record.Key, out var entry)
                 && entry.Kind == EntryKind.Missing && entry.Version == record.Version)
                 values.Add(record, IncarnationId.None);
         }
         if (values.Count > 0)
             Keep(new EntriesItem(values.Count, values.Take()));
+        if (renewed.Count > 0)
+            _contents.Renewals.Add(renewed.Take().Span);
     }
 
     private void Keep(LogItem item)

@@ -62,7 +62,7 @@ internal sealed class Heartbeats(
     }
 
     private NodeTraits Traits =>
-        TraitIf(parts.Context.Stage.IsServing, NodeTraits.Serving)
+        TraitIf(parts.Context.Stage.AnswersClients, NodeTraits.Serving)
         | TraitIf(_context.Leader.IsEligible, NodeTraits.Eligible)
         | TraitIf(_context.Leader.IsActive, NodeTraits.Leader)
         | TraitIf(Votes(_context.Identity.ReplicaId), NodeTraits.Voter)

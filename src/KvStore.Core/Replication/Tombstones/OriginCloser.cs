@@ -83,7 +83,8 @@ internal sealed class OriginCloser(ReplicaContext context, Registrations registr
     /// </summary>
     public void ScheduleSyncBeyondGaps(Peer peer, ReplicaStatus status, ReplicaStatus? before)
     {
-        if (status.Open.Any(o => before?.Open.Contains(o) != true && origins.Find(o)?.IsClosed != true))
+        var unnumbered = status.Open.Where(origin => origin != registrations.CommitOrigin);
+        if (unnumbered.Any(o => before?.Open.Contains(o) != true && origins.Find(o)?.IsClosed != true))
             peer.Sync.Schedule(SyncSessionReason.Returned);
     }
 
@@ -167,8 +168,10 @@ internal sealed class OriginCloser(ReplicaContext context, Registrations registr
             return false;
         if (registrations.IsGone(origin))
             return true;
-        // Neither of these is a peer that could be away.
-        if (origin == context.Identity.Incarnation || origin == registrations.CommitOrigin)
+        // Damaged voters must know of commits beyond a gap, which may be the last copies.
+        if (origin == registrations.CommitOrigin)
+            return context.Has(Capability.PooledRepairs);
+        if (origin == context.Identity.Incarnation)
             return false;
         return peers.Find(origin) is not { IsReachable: true };
     }

@@ -14,12 +14,6 @@ public sealed record ValuesRequest(
     /// <summary>The id that asks for a cold value which the sender can't read. Older nodes have no answer.</summary>
     public const long ForDamaged = long.MaxValue;
 
-    /// <summary>
-    /// The number that asks for copies of the entries in a damaged record. The one name lists their hashes. A reply
-    /// that answers no name says that the search goes on. Older nodes have no such entry, and so no answer.
-    /// </summary>
-    public const long OfDamagedRecord = long.MaxValue;
-
     /// <inheritdoc/>
     public override byte SinceProtocol => ProtocolVersion.LastingFaults;
 }

@@ -74,6 +74,10 @@ public sealed partial class ReplicaRegistry
     /// <inheritdoc cref="VoteHolders.Of"/>
     internal IReadOnlyList<RegisteredReplica> EverVoted => field ??= VoteHolders.Of(_entries);
 
+    /// <summary>The replicas that may have acknowledged a commit, and may still have it.</summary>
+    public IEnumerable<RegisteredReplica> PossibleAcceptors =>
+        EverVoted.Where(static e => !e.Forgotten).Concat(ReservedVotes);
+
     /// <summary>Its encoded form, as it is logged and sent.</summary>
     public ReadOnlyMemory<byte> Bytes => _bytes;
 

@@ -71,9 +71,6 @@ public readonly record struct Capability(byte Since)
     /// </summary>
     public static Capability LoggedReturns => new(ProtocolVersion.LastingFaults);
 
-    /// <summary>A damaged record is rebuilt from the peers' copies.</summary>
-    public static Capability Reconstruction => new(ProtocolVersion.LastingFaults);
-
     /// <summary>Replicas with diverged histories separate. Before, that is only reported.</summary>
     public static Capability ForkNotices => new(ProtocolVersion.LastingFaults);
 
@@ -215,6 +212,9 @@ public readonly record struct Capability(byte Since)
     /// changed file, and no command changes a configured default user.
     /// </summary>
     public static Capability UserSources => new(ProtocolVersion.OneCapacity);
+
+    /// <summary>Statuses report a gap in the commits, so damaged voters can vote again without intact ones.</summary>
+    public static Capability PooledRepairs => new(ProtocolVersion.OneCapacity);
 
     /// <summary>Whether a version has it.</summary>
     public bool IsIn(long protocol) => protocol >= Since;
