@@ -9,14 +9,14 @@
  * installation, and the promises for one term, happen in one step; acknowledgements happen one by one.
  */
 
+#include "sets.h"
+
 #define N 5
 #define A 1
 #define B 2
 #define C 4
 #define D 8
 #define E 16
-#define BIT(i) (1 << (i))
-#define COUNT(s) (((s) & 1) + ((s) >> 1 & 1) + ((s) >> 2 & 1) + ((s) >> 3 & 1) + ((s) >> 4 & 1))
 
 #define ADD_D 1
 #define ADD_E 2
@@ -54,8 +54,6 @@
 #define GONE(e) (WHEN(e, FORGET_C, C) | (WHEN(e, REPLACE_C, C) & ~WHEN(e, RESUME_C, C)))
 #define EVER_VOTED(e) ((FIRST | ADDED(e)) & ~GONE(e))
 #define VOTERS(e) (EVER_VOTED(e) & ~REMOVED(e))
-#define IS_MAJORITY(s, of) (2 * COUNT((s) & (of)) > COUNT(of))
-#define MAX(a, b) ((a) > (b) -> (a) : (b))
 
 /* For each node. A tail is named by its term. */
 byte known[N], installed[N], promised[N], tail[N], owed[N];
@@ -65,12 +63,20 @@ byte losses, rebuilds;
 /* For each term, from 1. An entry is named by the term that proposed it first. */
 byte epoch[3], entry[3], acknowledged[3];
 byte committed;
+/* A set of terms. */
+byte ended;
 /* The epochs that were ever installed. */
 int chain[4];
 
 /* The choices of one step, which are cleared after it, and its scratch values. */
 byte node, term, target, among, partners;
 hidden byte k, ok, voting, sound, old, changed, best;
+
+#define ANY(has) (has(0) || has(1) || has(2) || has(3) || has(4))
+#define IS_MINORITY(count) (2 * (count) < COUNT(FIRST))
+/* A majority may have lost the promises for term 2, and it has left no tail. */
+#define HAS_LAST_TAIL(i) (tail[i] == 2)
+#define HAS_VANISHED (!IS_MINORITY(losses) && !ANY(HAS_LAST_TAIL))
 
 #define MAYBE(set, member, allowed) if :: (allowed) & member & ~set; set = set | member :: skip fi
 
@@ -103,10 +109,6 @@ inline check_rules() {
   sound = partners;
 #else
   sound = partners & ~damaged;
-#endif
-#ifndef NO_WITNESSES
-  /* Electorate.AwaitsConsent. The model has no operator who accepts a loss. */
-  ok = ok && (!(damaged & BIT(node)) || 2 * COUNT(sound & VOTERS(target)) >= COUNT(VOTERS(target)));
 #endif
   for (k : 0 .. N - 1) {
 #ifdef NO_MAJORITY_AFTER_LOSS
@@ -155,6 +157,12 @@ inline install() {
     }
     chain[target / 32] = chain[target / 32] | (ok << (target % 32));
 #endif
+    /* Without witnesses no earlier term goes on. damage.pml checks the rules that ensure this. */
+    if
+    :: ok && (damaged & BIT(node)) && 2 * COUNT(sound & VOTERS(target)) < COUNT(VOTERS(target)) ->
+      ended = (entry[1] -> BIT(1) : 0) | (entry[2] -> BIT(2) : 0)
+    :: else
+    fi;
     for (k : 0 .. N - 1) {
       if
       :: ok && (partners & BIT(k)) ->
@@ -190,7 +198,7 @@ inline prepare() {
       promised[k] = (ok && (partners & BIT(k)) -> term : promised[k])
     }
     /* A later epoch has higher terms. Otherwise a third term could prefer an older tail to the committed one. */
-    assert(!(ok && term == 1 && entry[2] && (target & ~epoch[2])));
+    assert(!(ok && term == 1 && entry[2] && (target & ~epoch[2]) && !HAS_VANISHED));
     epoch[term] = (ok -> target : 0);
     entry[term] = (ok -> (best -> entry[best] : term) : 0)
   }
@@ -201,7 +209,7 @@ inline acknowledge() {
   d_step {
     find_voting(epoch[term]);
     if
-    :: (voting & BIT(node)) && promised[node] <= term ->
+    :: (voting & BIT(node)) && promised[node] <= term && !(ended & BIT(term)) ->
       promised[node] = term;
       tail[node] = term;
       acknowledged[term] = acknowledged[term] | BIT(node)
@@ -215,6 +223,16 @@ inline acknowledge() {
     fi
   }
 }
+
+/* A minority may lose anything. Beyond it, a committed entry must survive, and so must the news of who has it. */
+#define HAS_ENTRY(i) (i != node && entry[tail[i]] == committed)
+#define HAS_EPOCH(i) (i != node && (FIRST & BIT(i)) && !(known[node] & ~known[i]))
+#ifdef NO_SURVIVING_EPOCH
+#define SURVIVES (!committed || ANY(HAS_ENTRY))
+#else
+#define SURVIVES ((!committed || ANY(HAS_ENTRY)) && ANY(HAS_EPOCH))
+#endif
+#define MAY_LOSE (losses < LOSSES && (IS_MINORITY(losses + 1) || SURVIVES))
 
 /* The restart changes the registry, so no leader adds this node's earlier answer to later ones. */
 inline lose_log() {
@@ -265,7 +283,7 @@ init {
           :: entry[term] == 0 -> prepare()
           :: else -> acknowledge()
           fi
-        :: losses < LOSSES && installed[node] != NONE -> lose_log()
+        :: MAY_LOSE && installed[node] != NONE -> lose_log()
         :: rebuilds < REBUILDS && installed[node] != NONE -> rebuild()
         fi
       fi;
