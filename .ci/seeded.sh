@@ -7,6 +7,7 @@ safety_modes=(
   "--losses "{--leader,--collections,"--groups --leader","--groups --collections","--leader --forgets"}
   "--losses --leader "{--pipelines,--linearizable}
   --recoveries{," --collections"," --groups"," --copies"," --copies --collections"}
+  "--damage "{--linearizable,--quorum,"--linearizable --collections"}
   "--copies "{--leader,--collections,"--leader --forgets",--linearizable,--watch,"--modules --leader"}
   "--copies "{"--groups --leader","--groups --collections","--cold --leader --bulk","--resets --leader"}
   --collections{," --calm"," --linearizable"," --linearizable --calm"}

@@ -292,6 +292,8 @@ internal sealed class SimulatedCluster
             replica = replica with { Group = replica.Group with { ReplicationFactor = _plan.GroupSize } };
         replica = machine.Disk is null ? replica : _plan.Cold?.WithLimit(replica, _streams.ColdLimits) ?? replica;
         var durability = machine.Disk is null ? null : _plan.Durability! with { AcceptDamage = machine.AcceptsDamage };
+        if (_plan.HasSectorDamage)
+            durability = durability! with { BlockBytes = DamagePlan.BlockBytes };
         return NodeProcess.Defaults with
         {
             Durability = durability,

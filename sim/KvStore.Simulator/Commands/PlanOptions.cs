@@ -83,6 +83,9 @@ internal sealed class PlanOptions
     private readonly Option<bool> _recoveries =
         new("--recoveries") { Description = "Faults during takeovers, loads, merges, repairs and changes of voters." };
 
+    private readonly Option<bool> _damage =
+        new("--damage") { Description = "With --quorum or --linearizable: many disks lose sectors, with no operator." };
+
     private readonly Option<bool> _liveness =
         new("--liveness") { Description = "Only a majority is healed, and must serve without an operator." };
 
@@ -104,7 +107,7 @@ internal sealed class PlanOptions
     [
         _liveness, _groups, _pins, _disasters, _quorum, _linearizable, _leader, _collections, _chunks, _forgets, _calm,
         _upgrades, _bulk, _pipelines, _overload, _resizes, _mishaps, _watch, _modules, _cold, _resets, _copies, _losses,
-        _recoveries,
+        _recoveries, _damage,
     ];
 
     /// <summary>Gives a command these options.</summary>
@@ -134,7 +137,11 @@ internal sealed class PlanOptions
             if (result.GetValue(_recoveries)
                 && Array.Find([_calm, _resets, _losses, _resizes, _mishaps, _upgrades], result.GetValue) is { } other)
                 result.AddError($"--recoveries has its own faults, and does not combine with {other.Name}.");
-            var hasModel = result.GetValue(_groups) || result.GetValue(_quorum) || result.GetValue(_linearizable);
+            var isStrong = result.GetValue(_quorum) || result.GetValue(_linearizable);
+            Option<bool>[] withDamage = [_damage, _quorum, _linearizable, _collections, _chunks, _modules, _copies];
+            if (result.GetValue(_damage) && (!isStrong || Switches.Except(withDamage).Any(result.GetValue)))
+                result.AddError("--damage needs --quorum or --linearizable, and combines only with other workloads.");
+            var hasModel = result.GetValue(_groups) || isStrong;
             if (result.GetValue(_disasters) && (!hasModel || result.GetValue(_calm)))
                 result.AddError("--disasters needs --groups, --quorum or --linearizable, and no --calm.");
         });
@@ -172,6 +179,7 @@ internal sealed class PlanOptions
             plan = CalmPlan.Of(plan);
         plan = parsed.GetValue(_resets) ? BadLinksPlan.Of(plan) : plan;
         plan = parsed.GetValue(_recoveries) ? RecoveryPlan.Of(plan) : plan;
+        plan = parsed.GetValue(_damage) ? DamagePlan.Of(plan) : plan;
         plan = parsed.GetValue(_copies) ? OneCopyPlan.Of(plan) : plan;
         plan = parsed.GetValue(_losses) ? OneCopyPlan.WithLosses(plan, parsed.GetValue(_nodes)) : plan;
         plan = parsed.GetValue(_resizes) ? GrowthPlan.WithResizes(plan) : plan;

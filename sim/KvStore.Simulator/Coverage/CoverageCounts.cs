@@ -24,6 +24,9 @@ internal sealed class CoverageCounts
     public static string NameOf(RecoveryState state) => $"a fault during a recovery: {state}";
 
     /// <inheritdoc cref="NameOf(FaultKind)"/>
+    public static string NameOf(Disk.SectorFaultKind fault) => $"{FaultPrefix}sector {fault}";
+
+    /// <inheritdoc cref="NameOf(FaultKind)"/>
     public static string NameOf(LastingKind fault) => $"{FaultPrefix}lasting {fault}";
 
     /// <summary>How often a path was taken.</summary>

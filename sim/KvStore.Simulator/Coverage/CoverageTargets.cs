@@ -5,6 +5,7 @@ using KvStore.Core.Replication.Context;
 using KvStore.Core.Storage.Cold;
 using KvStore.Simulator.Disk;
 using KvStore.Simulator.Network;
+using KvStore.Simulator.Faults;
 using KvStore.Simulator.Plans;
 
 namespace KvStore.Simulator.Coverage;
@@ -252,6 +253,7 @@ internal static class CoverageTargets
     /// <summary>The targets of a sweep in the mode of a plan.</summary>
     public static IReadOnlyList<CoverageTarget> For(RunPlan plan) =>
         plan.Overload is not null ? [] : plan.Liveness is not null ? OfLiveness : plan.HasRecoveries ? OfRecoveries :
+        plan.HasSectorDamage ? OfDamage :
     [
         .. All.Where(target => !plan.IsWithinFaultModel || target != TargetOf(FaultKind.JoinTheForgotten)),
         .. plan is { Groups: > 1, IsCalm: false } ? OfGroups : [],
@@ -268,6 +270,14 @@ internal static class CoverageTargets
     [
         .. Enum.GetValues<RecoveryState>()
             .Select(static state => new CoverageTarget(CoverageCounts.NameOf(state), "It happened.")),
+    ];
+
+    private static IReadOnlyList<CoverageTarget> OfDamage =>
+    [
+        .. Enum.GetValues<Disk.SectorFaultKind>()
+            .Select(static kind => new CoverageTarget(CoverageCounts.NameOf(kind), "It happened.")),
+        new(SectorDamage.Pooled, "Too few voters were intact to repair the others."),
+        new(SectorDamage.LostSlots, "A voter kept a snapshot that had lost blocks."),
     ];
 
     private static CoverageTarget TargetOf(FaultKind kind) => new(CoverageCounts.NameOf(kind), "It happened.");

@@ -15,6 +15,7 @@ namespace KvStore.Simulator.Faults;
 // * At leader and above: moving, killing and isolating the leader; messages delayed past a renewed deadline.
 // * With --groups: faults timed to each phase of a move, and groups and spares that join or leave.
 // * With --recoveries: a second fault while a node recovers from the first (TriggeredFaults).
+// * With --damage: lost sectors on any number of disks, also during their repair, and no operator (SectorDamage).
 // * With --cold: reads of values that are slow, fail or return wrong bytes, singly or for seconds; failed snapshots;
 //   and a flipped bit in a cold value that a peer has. If other faults damage a value's last copy, the simulator mends
 //   it in the end, in place of the operator's write. The checks read values past the faults, with StoredValues.Of.
@@ -48,6 +49,8 @@ internal sealed partial class FaultInjector(
 
     private DiskDamage Damage => field ??= new(cluster, Model, coverage);
 
+    private SectorDamage Sectors => field ??= new(plan, cluster, queue, trace, coverage);
+
     private LastingFaults Lasting => field ??= new(plan, cluster, queue, trace, coverage, Restart);
 
     private MachineFaults Machines => field ??= new(plan, cluster, queue, Period, Model, Damage, coverage, Restart);
@@ -77,10 +80,17 @@ internal sealed partial class FaultInjector(
         cluster.MapChanged += Rebalances.OnMapChanged;
         Lasting.AwaitVotes();
         Cold.Begin();
+        if (plan.HasSectorDamage)
+            Sectors.Remember();
     }
 
     /// <inheritdoc cref="TriggeredFaults.Look"/>
-    public void AfterEvent() => Triggered.Look();
+    public void AfterEvent()
+    {
+        Triggered.Look();
+        if (plan.HasSectorDamage)
+            Sectors.Look();
+    }
 
     /// <summary>Replaces the faults of the schedule with the lasting ones.</summary>
     public void HealMajority()
@@ -103,7 +113,8 @@ internal sealed partial class FaultInjector(
         Heal(Disk.DiskFaults.None);
         Cold.End();
         RestartAll();
-        Operator.BeginOversight();
+        if (!plan.HasSectorDamage)
+            Operator.BeginOversight();
     }
 
     private void Heal(Disk.DiskFaults disks)
@@ -134,6 +145,8 @@ internal sealed partial class FaultInjector(
     private void Inject(Fault fault)
     {
         if (Period.IsOver)
+            return;
+        if (plan.HasSectorDamage && !Sectors.HasFormed)
             return;
         if (fault.Trigger is not null)
         {
@@ -192,6 +205,7 @@ internal sealed partial class FaultInjector(
         FaultKind.ShortenLogBesideLaggard => ShortenLogBesideLaggard(fault, machine),
         FaultKind.RotBesideLaggard =>
             new MajorityDamage(cluster, queue, Period, Model, Damage, Restart).Begin(fault, machine),
+        FaultKind.DamageSector => Sectors.Damage(fault, machine),
         FaultKind.Pause => Machines.Pause(fault, machine),
         FaultKind.Suspend => Machines.Pause(fault, machine)
             && Partitions.Divide(fault with { Kind = FaultKind.Deafen }, machine, other),
@@ -256,7 +270,8 @@ internal sealed partial class FaultInjector(
     {
         if (machine is not { IsWanted: true, IsRunning: false } || Lasting.KeepsDown(machine))
             return;
-        Damage.RemedyRefusal(machine);
+        if (!plan.HasSectorDamage)
+            Damage.RemedyRefusal(machine);
         // On an empty disk that is full the process ends at once, and its supervisor tries again.
         if (machine.Disk is { CanBeIdentified: false })
             OnEnded(machine);

@@ -40,7 +40,7 @@ internal sealed class TriggeredFaults(
             RecoveryState.Takeover => replica.Leadership is { IsClaiming: true, IsLeading: false },
             RecoveryState.Load => IsLoading(replica),
             RecoveryState.Merge => replica.Status.IsComplete && replica.Returns.Held.Unmerged is not null,
-            RecoveryState.Repair => replica.Persistence.NeedsDonor,
+            RecoveryState.Repair => replica.Persistence.NeedsDonor || replica.Persistence.Pool.IsAwaited,
             RecoveryState.Snapshot => machine.Process.Disk is { IsSnapshotting: true },
             _ => replica.Ready && replica.Quorum.Electorate.IsInstalling,
         };

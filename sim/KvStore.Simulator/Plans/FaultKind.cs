@@ -212,6 +212,9 @@ internal enum FaultKind
 
     /// <summary>If all nodes serve, one is paused for the duration, usually the leader.</summary>
     FreezeNode,
+
+    /// <summary>A disk loses sectors, running or not. If the other machine is 0, they are in a snapshot.</summary>
+    DamageSector,
 }
 
 /// <summary>One fault of a schedule.</summary>

@@ -72,6 +72,7 @@ internal static class FaultText
             FaultKind.ShortenLogBesideLaggard =>
                 $"let a minority lag, kill all, shorten the log of {a}, start these, and the rest after {time}",
             FaultKind.RotBesideLaggard => $"let a minority lag, damage the folders of {a} and the rest, restart all",
+            FaultKind.DamageSector => $"damage a file of {a}",
             FaultKind.RestoreCopy => $"copy the folder of {a}, and restart it from the copy after {time}",
             _ => OfGroups(fault, a, b, time),
         };

@@ -101,6 +101,10 @@ internal sealed record RunPlan
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasRecoveries { get; init; }
 
+    /// <summary>True if the plan is a <see cref="DamagePlan"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasSectorDamage { get; init; }
+
     /// <inheritdoc cref="Node.NodeSettings.MinReplicasToWrite"/>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int MinReplicasToWrite { get; init; }

@@ -107,6 +107,7 @@ namespace KvStore.Simulator.Runs;
 //     5, 15, 16, 25 and 26 hold for those commands, also at the default levels unless kv.consistency.local is set.
 // 47. With --losses, the survivors show each search index as its last acknowledged create, drop or flush left it. Such
 //     a command of a failed leader takes effect within a second of the takeover, or never.
+// 48. With --damage, invariants 5, 10, 24 and 35 hold without an operator, on any number of damaged disks.
 //
 // With groups, the invariants about replicas hold within each group, and those about clients across groups. A flush may
 // clear a key up to three times during its call.

@@ -98,6 +98,9 @@ internal sealed class Streams(long seed)
     /// <summary>Which losses are freezes or quick restarts, and which groups have two nodes.</summary>
     public Random Outages { get; } = Of(seed, 98);
 
+    /// <summary>The sizes and episodes of a run with damaged sectors.</summary>
+    public Random Damage { get; } = Of(seed, 99);
+
     /// <summary>Latencies and faults of a disk's reads of cold values.</summary>
     public static Random ValueReads(long seed, int machine) => Of(seed, 1_000 + machine);
 

@@ -131,6 +131,13 @@ public sealed class SeedTests
         " --leader --losses");
 
     [Fact]
+    [Trait("Category", "Gate")]
+    public void Voters_that_lose_sectors_keep_every_commit_without_an_operator() => Pass(
+        new SweepSettings(101, Count: 2, Limit: null, Jobs: 1, StopsAtFirst: false),
+        static seed => DamagePlan.Of(ConsensusPlan.Of(WithLeader(seed), ConsistencyLevel.Linearizable)),
+        " --linearizable --damage");
+
+    [Fact]
     public void Every_kind_of_fault_is_drawn()
     {
         var drawn = Enumerable.Range(1, 200)
@@ -140,6 +147,7 @@ public sealed class SeedTests
                 .Concat(CalmPlan.Of(WithLeader(seed)).Schedule)
                 .Concat(OneCopyPlan.WithLosses(WithLeader(seed)).Schedule)
                 .Concat(BadLinksPlan.Of(WithLeader(seed)).Schedule)
+                .Concat(DamagePlan.Of(WithLeader(seed)).Schedule)
                 .Concat(LeaderPlan.WithCollections(PlanGenerator.Draw(seed)).Schedule)
                 .Concat(WithGroups(seed, static plan => plan).Schedule)
                 .Concat(GroupPlan.WithPins(WithGroups(seed, static plan => plan)).Schedule))
