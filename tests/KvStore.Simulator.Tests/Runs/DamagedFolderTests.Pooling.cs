@@ -46,6 +46,24 @@ public sealed partial class DamagedFolderTests
     }
 
     [Fact]
+    public void The_first_group_of_a_sharded_cluster_repairs_itself_and_decides_maps_again()
+    {
+        using var stage = new FaultyDiskStage(3, segmentBytes: 8 << 20);
+        var group = stage.Cluster.Machines.ToArray();
+        Fill(stage, padding: 10_000, "PING");
+        var epoch = ReplicaOf(Shard(stage)).Groups.Map.Epoch;
+        KillAll(stage);
+        foreach (var machine in group)
+            ZeroSectorOf(machine, ValueOf(machine.Index * 4, padding: 0));
+
+        Start(stage, 40, [.. stage.Cluster.Machines]);
+
+        ShouldHaveAllKeys(stage, padding: 10_000);
+        ReplicaOf(group[0]).Groups.Map.Epoch.ShouldBeGreaterThan(epoch);
+        stage.Ask(stage.Cluster.Machines[^1], "CONSISTENCY all", "INCR c").ShouldBe("1");
+    }
+
+    [Fact]
     public void A_lost_deletion_is_supplied_although_its_tombstone_was_collected()
     {
         using var stage = new FaultyDiskStage(3, segmentBytes: 8 << 20);
