@@ -18,6 +18,7 @@ safety_modes=(
   "--pipelines "{--leader,"--leader --calm",--linearizable,--collections,"--groups --linearizable"}
   "--linearizable "{--mishaps,--resizes,"--resizes --calm"}
   --watch{," --linearizable"," --collections"," --groups"," --groups --pins --leader"}
+  --databases{," --leader"," --linearizable"," --forgets"," --cold"," --losses --leader"," --recoveries"}
   --modules{," --leader"," --linearizable"," --groups --linearizable"}
   --cold{," --leader --bulk"," --linearizable --bulk"," --forgets"," --chunks"," --watch"," --leader --calm"}
   "--cold --groups"{," --linearizable"}

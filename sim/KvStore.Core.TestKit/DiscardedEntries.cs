@@ -94,7 +94,8 @@ internal sealed class DiscardedEntries
     {
         var keyspace = replica.Data.Keyspace;
         var key = StorageKey.Parse(name);
-        if (keyspace.FlushVersion >= version || (keyspace.TryGet(name, out var entry) && entry.Version >= version))
+        if (keyspace.Flushes.Of(name) >= version
+            || (keyspace.TryGet(name, out var entry) && entry.Version >= version))
             return true;
         // A later write of the key covers its members.
         var whole = new StorageKey(key.Database, key.Key).ToArray();

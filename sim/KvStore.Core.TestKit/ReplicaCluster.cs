@@ -128,7 +128,7 @@ internal sealed partial class ReplicaCluster : IDisposable
         disk.Chunks.Add(chunk with { Records = chunk.Records.ToArray() });
         if (disk.Cursor != 0)
             return;
-        var snapshot = disk.Chunks.Concat(disk.Claims).ToList();
+        var snapshot = disk.Chunks.Concat(disk.Claims).Concat(replica.Persistence.SnapshotFlushes).ToList();
         disk.Items.RemoveRange(0, disk.Begin);
         disk.Items.InsertRange(0, snapshot);
         disk.Synced = snapshot.Count + Math.Max(0, disk.Synced - disk.Begin);

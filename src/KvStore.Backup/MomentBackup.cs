@@ -46,7 +46,7 @@ namespace KvStore.Backup;
 // one. Another node's time of that flush, up to 2 s later, means the same, but "latest" never does. A flush drops the
 // indexes in an item of its own, which may come first, so a drop of the last indexes just before it is left out too.
 //
-// FLUSHALL during a slot move, and most uses of FLUSHDB, delete key by key. So the node that runs them logs a
+// A flush deletes key by key during a slot move, or beside other large databases. So the node that runs it logs a
 // FlushMarkerItem with the database and the version of the first deletion. The flush counts only if that mutation
 // follows, because a draft can be discarded. The other nodes' logs are cut before they have applied it.
 

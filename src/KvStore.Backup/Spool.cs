@@ -23,7 +23,7 @@ internal sealed class Spool(string folder) : IDisposable
     private readonly TemporaryFile _file = new(folder);
     private long _bufferedBytes;
 
-    /// <summary>Whether it also takes patches, and flushes, which go to every range.</summary>
+    /// <summary>Whether it also takes patches.</summary>
     public bool IsOfLog { get; init; }
 
     /// <summary>Up to this much stays in memory, so that little data needs no file.</summary>
@@ -104,13 +104,14 @@ internal sealed class Spool(string folder) : IDisposable
         {
             var before = rest;
             var record = EntryRecord.Read(ref rest, IncarnationId.None);
-            if (IsOfLog && record.Kind == RecordKind.Flush)
+            // A flush has no key, and belongs to every range.
+            if (record.Kind == RecordKind.Flush)
             {
                 for (var range = 0; range < RangeSet.Ranges; range++)
                     Buffer(range, before[..^rest.Length]);
                 continue;
             }
-            if (record.Kind >= RecordKind.Flush && !IsOfLog)
+            if (record.Kind > RecordKind.Flush && !IsOfLog)
                 throw new FormatException($"a record is not an entry ({record.Kind})");
             FormatNeeded = Math.Max(FormatNeeded, BackupFormat.VersionNeededBy(record));
             var name = StorageKey.Parse(record.Key);

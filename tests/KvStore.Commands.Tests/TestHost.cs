@@ -99,7 +99,7 @@ internal sealed class TestHost
     {
         var hasRun = Folder?.Settle() == true;
         hasRun |= Store.Dispatcher.ServeWaiters();
-        while (Removes && Store.Removals.HasWork && Replica.Writes.MayStamp)
+        while (Removes && Store.Removals.IsDue && Replica.Writes.MayStamp)
             Store.Removals.RunSlice();
         Ready.Signals.Replica.Raise();
         Remote.Settle();

@@ -78,7 +78,7 @@ internal sealed partial class ChaosRun
         // A dump looks like a snapshot that ends.
         foreach (var replica in _cluster.Replicas.Where(r => r.Status.IsComplete && !_cluster.IsSnapshotting(r)))
         {
-            var (flushVersion, entries) = (replica.Data.FlushVersion, Dump(replica));
+            var (flushes, entries) = (replica.Data.Flushes, Dump(replica));
             var newest = new Dictionary<string, Written>(StringComparer.Ordinal);
             foreach (var (origin, applied) in replica.Status.Vector())
             {
@@ -87,9 +87,9 @@ internal sealed partial class ChaosRun
                 {
                     if (written.Kind == RecordKind.Flush)
                         Invariant.Holds(
-                            written.Version <= flushVersion,
+                            flushes.Covers(written.Flush),
                             () => $"{replica.Incarnation:x} claims {origin:x}:{applied.Number}, {written} included, "
-                                + $"but its flush version is {flushVersion}");
+                                + $"but its flushes are {flushes}");
                     else if (!newest.TryGetValue(written.Key, out var other) || other.Version < written.Version)
                         newest[written.Key] = written;
                 }
@@ -101,7 +101,7 @@ internal sealed partial class ChaosRun
                     && (IsGone(written) || IsDeletedBeyond(replica, written))
                     && written.Version.Clock <= replica.Status.CollectedClock;
                 if (has < written.Version
-                    && flushVersion < written.Version
+                    && flushes.Of(Encoding.Latin1.GetBytes(key)) < written.Version
                     && !isCollected
                     && !IsCovered(replica, entries, written))
                     throw new InvalidOperationException(
@@ -186,5 +186,8 @@ internal sealed partial class ChaosRun
         }
     }
 
-    private readonly record struct Written(string Key, VersionStamp Version, RecordKind Kind, long ExpiresAtMs);
+    private readonly record struct Written(string Key, VersionStamp Version, RecordKind Kind, long ExpiresAtMs)
+    {
+        public FlushBound Flush => new EntryRecord(Kind, Version, VersionStamp.None, ExpiresAtMs, [], []).Flush;
+    }
 }

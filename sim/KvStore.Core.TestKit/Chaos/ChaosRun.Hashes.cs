@@ -20,6 +20,9 @@ internal sealed partial class ChaosRun
             case 0 when _random.Next(_flushRarity) == 0:
                 replica.Writes.BeginFlush(database).Complete();
                 break;
+            case 1 when _random.Next(_flushRarity) == 0:
+                replica.Writes.TryFlush(_random.Next(2));
+                break;
             case < 15:
                 replica.Writes.Delete(Name(KeyType.None, database, key));
                 break;

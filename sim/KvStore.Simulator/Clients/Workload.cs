@@ -36,6 +36,8 @@ internal sealed class Workload(WorkloadPlan plan, Random random)
             return Renewals.DrawRound();
         if (own.ChangesIndexes)
             return Indexes.DrawRound();
+        if (DrawsOtherDatabase())
+            return new(RoundKind.Pipeline, [DatabaseCommands.Draw(_ingredients)]);
         if (DrawsDocument())
             return new(RoundKind.Pipeline, [DocumentCommands.Draw(_ingredients), DocumentCommands.Draw(_ingredients)]);
         if (plan.HasWeakClients && random.Next(own.IsWeak ? 2 : 8) == 0)
@@ -71,7 +73,9 @@ internal sealed class Workload(WorkloadPlan plan, Random random)
         _ingredients.Client = client;
         _ingredients.NowMs = nowMs;
         if (plan.FlushRarity > 0 && !_ingredients.IsInOneSlot && random.Next(plan.FlushRarity * 2) == 0)
-            return [random.Next(4) == 0 ? "FLUSHDB" : "FLUSHALL"];
+            return [random.Next(4) < (plan.Databases ? 3 : 1) ? "FLUSHDB" : "FLUSHALL"];
+        if (DrawsOtherDatabase())
+            return DatabaseCommands.Draw(_ingredients);
         if (plan.Chunks && random.Next(2) == 0)
             return ChunkCommands.Draw(_ingredients);
         if (plan.Fields && random.Next(4) > 0)
@@ -113,6 +117,8 @@ internal sealed class Workload(WorkloadPlan plan, Random random)
     private bool DrawsBulk() => plan is { Bulk: true, OneNode: false } && random.Next(3) == 0;
 
     private string[] DrawBulk() => BulkCommands.Draw(_ingredients);
+
+    private bool DrawsOtherDatabase() => plan.Databases && !_ingredients.IsInOneSlot && random.Next(6) == 0;
 
     private bool DrawsModule() => plan is { Modules: true, OneNode: false } && random.Next(2) == 0;
 

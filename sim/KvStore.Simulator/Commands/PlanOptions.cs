@@ -55,6 +55,8 @@ internal sealed class PlanOptions
         new("--bulk") { Description = "Small keys and values take the paths of large ones." };
     private readonly Option<bool> _modules =
         new("--modules") { Description = "Clients also use sketches and time series." };
+    private readonly Option<bool> _databases =
+        new("--databases") { Description = "Scripts also write to other databases, and flush single ones." };
     private readonly Option<bool> _cold =
         new("--cold") { Description = "Values of a few bytes leave memory, and their reads are slow or fail." };
     private readonly Option<bool> _pipelines =
@@ -107,7 +109,7 @@ internal sealed class PlanOptions
     [
         _liveness, _groups, _pins, _disasters, _quorum, _linearizable, _leader, _collections, _chunks, _forgets, _calm,
         _upgrades, _bulk, _pipelines, _overload, _resizes, _mishaps, _watch, _modules, _cold, _resets, _copies, _losses,
-        _recoveries, _damage,
+        _recoveries, _damage, _databases,
     ];
 
     /// <summary>Gives a command these options.</summary>
@@ -138,7 +140,8 @@ internal sealed class PlanOptions
                 && Array.Find([_calm, _resets, _losses, _resizes, _mishaps, _upgrades], result.GetValue) is { } other)
                 result.AddError($"--recoveries has its own faults, and does not combine with {other.Name}.");
             var isStrong = result.GetValue(_quorum) || result.GetValue(_linearizable);
-            Option<bool>[] withDamage = [_damage, _quorum, _linearizable, _collections, _chunks, _modules, _copies];
+            Option<bool>[] withDamage =
+                [_damage, _quorum, _linearizable, _collections, _chunks, _modules, _copies, _databases];
             if (result.GetValue(_damage) && (!isStrong || Switches.Except(withDamage).Any(result.GetValue)))
                 result.AddError("--damage needs --quorum or --linearizable, and combines only with other workloads.");
             var hasModel = result.GetValue(_groups) || isStrong;
@@ -190,6 +193,8 @@ internal sealed class PlanOptions
             plan = plan with { Workload = plan.Workload with { Pipelines = true } };
         if (parsed.GetValue(_modules))
             plan = plan with { Workload = plan.Workload with { Modules = true } };
+        if (parsed.GetValue(_databases))
+            plan = plan with { Workload = plan.Workload with { Databases = true } };
         plan = parsed.GetValue(_bulk) ? BulkPlan.Of(plan) : plan;
         plan = parsed.GetValue(_groups) ? GroupPlan.WithMoves(plan) : plan;
         plan = parsed.GetValue(_pins) ? GroupPlan.WithPins(plan) : plan;

@@ -50,7 +50,7 @@ internal static class Covering
     /// </summary>
     public static VersionStamp FloorOf(Replica replica, string name)
     {
-        var floor = replica.Data.FlushVersion;
+        var floor = replica.Data.Flushes.Of(Encoding.Latin1.GetBytes(name));
         foreach (var covering in NamesFor(name))
         {
             if (NodeInspection.KeyspaceOf(replica).TryGet(Encoding.Latin1.GetBytes(covering), out var entry)

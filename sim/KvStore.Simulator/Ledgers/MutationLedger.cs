@@ -10,7 +10,7 @@ namespace KvStore.Simulator.Ledgers;
 /// <summary>One mutation, as its origin numbered it.</summary>
 /// <param name="Origin">The incarnation id that accepted it.</param>
 /// <param name="Number">Its number there, from 1.</param>
-/// <param name="Key">The key; empty for a FLUSHALL.</param>
+/// <param name="Key">The key; empty for a flush.</param>
 /// <param name="Version">The version that it stamped.</param>
 /// <param name="Kind">What it does.</param>
 /// <param name="ExpiresAtMs">Unix milliseconds; 0 for never.</param>
@@ -33,6 +33,9 @@ internal sealed record Written(
 
     /// <summary>The clock at which it was written, which is later than the version of a backdated deletion.</summary>
     public ulong WrittenClock => new EntryView(Version, (EntryKind)Kind, ExpiresAtMs, []).WrittenClock;
+
+    /// <summary>The flush, if it is one.</summary>
+    public FlushBound Flush => new EntryRecord(Kind, Version, VersionStamp.None, ExpiresAtMs, [], []).Flush;
 
     /// <summary>The contents of an expiry entry; the default for any other.</summary>
     public ExpiryRule Rule { get; init; }

@@ -1,6 +1,7 @@
 using System.Text;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 using KvStore.Simulator.Cluster;
 
@@ -13,7 +14,7 @@ namespace KvStore.Simulator.Ledgers;
 internal sealed class Promises
 {
     private readonly Dictionary<string, Written> _keys = [];
-    private VersionStamp _flushVersion = VersionStamp.None;
+    private FlushVersions _flushes = FlushVersions.None;
 
     /// <summary>Of how many keys.</summary>
     public int Count => _keys.Count;
@@ -22,7 +23,7 @@ internal sealed class Promises
     public void Add(Written written)
     {
         if (written.Kind == RecordKind.Flush)
-            _flushVersion = written.Version > _flushVersion ? written.Version : _flushVersion;
+            _flushes = _flushes.With(written.Flush);
         else if (written.Kind != RecordKind.Receipt
             && !(_keys.GetValueOrDefault(written.Key)?.Version >= written.Version))
             _keys[written.Key] = written;
@@ -35,8 +36,8 @@ internal sealed class Promises
     /// <param name="excuse">Called when that has happened.</param>
     public string? WhatIsMissing(Replica replica, Func<Written, bool> isGone, KeyHistories keys, Action<string> excuse)
     {
-        if (replica.Data.FlushVersion < _flushVersion)
-            return $"the FLUSHALL {_flushVersion}: its flush version is {replica.Data.FlushVersion}";
+        if (!replica.Data.Flushes.Covers(_flushes))
+            return $"the flushes {_flushes}: it has {replica.Data.Flushes}";
         foreach (var written in _keys.Values)
         {
             if (written.Version <= Covering.FloorOf(replica, written.Key))
@@ -44,7 +45,7 @@ internal sealed class Promises
             if (!NodeInspection.KeyspaceOf(replica).TryGet(Encoding.Latin1.GetBytes(written.Key), out var entry))
             {
                 if (!IsCollected(written))
-                    return $"{written}: it has nothing of that key, its flush version is {replica.Data.FlushVersion}, collected up to {replica.Status.CollectedClock >> 16}";
+                    return $"{written}: it has nothing of that key, its flushes are {replica.Data.Flushes}, collected up to {replica.Status.CollectedClock >> 16}";
             }
             else if (entry.Version < written.Version)
             {

@@ -1,5 +1,6 @@
 using KvStore.Client;
 using KvStore.Simulator.Clients;
+using KvStore.Simulator.Clients.Generators;
 using KvStore.Simulator.Linearizability;
 
 namespace KvStore.Simulator.Ledgers;
@@ -29,6 +30,9 @@ internal static class Writes
             case "HSET" or "HSETNX":
                 for (var i = 2; i + 1 < arguments.Length; i += 2)
                     yield return (Covering.NameOfField(arguments[1], arguments[i]), arguments[i + 1]);
+                break;
+            case "EVAL" when DatabaseCommands.WriteOf(arguments) is { } write:
+                yield return write;
                 break;
             default:
                 break;

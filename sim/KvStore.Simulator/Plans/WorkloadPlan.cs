@@ -50,6 +50,10 @@ internal sealed record WorkloadPlan
     /// <summary>True if clients also use sketches and time series.</summary>
     public bool Modules { get; init; }
 
+    /// <summary>True if clients also write to other databases, and most flushes are of one database.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Databases { get; init; }
+
     /// <summary>True if clients at level leader or above also pipeline transactions.</summary>
     public bool Pipelines { get; init; }
 

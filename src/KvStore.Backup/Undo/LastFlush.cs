@@ -14,7 +14,7 @@ public static class LastFlush
         var flushes = timeline.Flushes.Where(f => database is null || (f.Database ?? database) == database).ToList();
         flushes.Reverse();
         var last = flushes.FirstOrDefault();
-        // Only one node records a FLUSHDB, so without its history an earlier flush would be undone in its place.
+        // Only one node records a flush in slices, so without its history an earlier one would be undone instead.
         var late = last is null ? [] : timeline.BeginningAfter(last.At);
         var doubt = (last is null ? timeline.Problems : timeline.ProblemsSince(last.At)).Concat(timeline.Absences)
             .Concat(late.Select(static node => $"the history of {node} is too short")).FirstOrDefault();

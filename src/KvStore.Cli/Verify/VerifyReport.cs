@@ -125,7 +125,7 @@ internal sealed class VerifyReport(IReadOnlyList<VerifiedNode> nodes)
             ", ",
             nodes.Where(static n => n.Digest is not null).Select(static n => $"{n.Name} {n.Digest!.Text("floor")}"));
         var flushVersion = Differing.Contains(SlotComparison.FlushVersion)
-            ? $"a FLUSHALL did not reach every node (floors: {flushVersions})"
+            ? $"a flush did not reach every node (floors: {flushVersions})"
             : "";
         return slots == 0
             ? flushVersion

@@ -21,6 +21,9 @@ internal readonly struct ReplicaFacts(Replica replica)
     /// <summary>The most members that a trim should delete before other clients are served.</summary>
     public int MembersPerSlice => replica.Writes.MembersPerSlice;
 
+    /// <summary>The most members that a trim may delete without slices.</summary>
+    public int MembersTrimmedAtOnce => replica.Writes.MembersTrimmedAtOnce;
+
     /// <summary>The memory limit, or the ceiling without one; 0 for neither.</summary>
     public long MemoryLimitBytes => replica.Status.EffectiveLimitBytes;
 

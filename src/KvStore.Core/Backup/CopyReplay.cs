@@ -81,7 +81,7 @@ public sealed partial class CopyReplay(IEntryVisitor? output, ulong hashSeed) : 
         _scratch.Data.Keyspace.Clear();
         Detach();
         _scratch.Data.Keyspace.IsRecovering = true;
-        _scratch.Data.Keyspace.RaiseFlushVersion(cut.FlushVersion);
+        _scratch.Data.Keyspace.Flush(new(cut.FlushVersion));
         foreach (var block in blocks)
         {
             _scratch.Advance(cut.NowMs);
@@ -96,7 +96,7 @@ public sealed partial class CopyReplay(IEntryVisitor? output, ulong hashSeed) : 
         {
             var record = EntryRecord.Read(ref records, IncarnationId.None);
             if (record.Kind == RecordKind.Flush)
-                _scratch.Data.Keyspace.RaiseFlushVersion(record.Version);
+                _scratch.Data.Keyspace.Flush(record.Flush);
             else if (cut.Owned.Contains(cut.Pins.PlaceOf(record.Key)))
                 Apply(record, _scratch.Data.Keyspace);
         }

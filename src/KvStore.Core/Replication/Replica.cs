@@ -46,6 +46,7 @@ public sealed partial class Replica : IDisposable
     private readonly StatusBoard _status;
     private readonly ReplicaLife _life;
     private readonly AbsentReplicas _absent;
+    private readonly BackgroundWalks _walks;
 
     /// <summary>Creates an empty replica, which loads until it has found out what its peers hold.</summary>
     /// <param name="settings">Bounds and intervals.</param>
@@ -98,6 +99,8 @@ public sealed partial class Replica : IDisposable
             _context, _peers, Definitions, _contents, _stream, Quorum, Groups, Returns, recovery, _life.Rollback);
         Administration = new(_context, _status, _repairs, _life);
         Status = new(_context, _peers, _contents, _stream, _repairs, _collector.Closer);
+        Copies = new(_context, _contents, _stream, _repairs, Data, _collector);
+        _walks = new(_context, _contents, Data, _collector, Copies, _repairs.Receiver);
     }
 
     /// <summary>Reads the keyspace.</summary>
@@ -149,7 +152,7 @@ public sealed partial class Replica : IDisposable
     public Disks Disks => Health.Disks;
 
     /// <summary>Copies for exact backups.</summary>
-    public Copies Copies => field ??= new(_context, _contents, _stream, _repairs, Data, _collector);
+    public Copies Copies { get; }
 
     /// <summary>The cursors of KVWATCH.</summary>
     public Watches Watches => field ??= new(_context, _contents, _stream, _peers, Quorum.Electorate);
@@ -196,8 +199,8 @@ public sealed partial class Replica : IDisposable
     /// </summary>
     public bool NeedsTick => _context.NeedsTick;
 
-    /// <summary>True while more tombstones are due than a tick has collected.</summary>
-    public bool HasTombstonesToCollect => _collector.IsBehind;
+    /// <summary>True if background work is due between two ticks.</summary>
+    public bool HasSliceDue => _collector.IsBehind || _walks.IsDue;
 
     /// <inheritdoc cref="Context.Markers"/>
     public Markers Markers => _context.Markers;
@@ -257,16 +260,10 @@ public sealed partial class Replica : IDisposable
         if (Quorum.Electorate.IsInstalling)
             _repairs.Scheduler.Hurry();
         _contents.TombstoneBudget.Tick();
-        _collector.Collect(Copies.CollectionLimit);
-        // After a restart, renewals may be later in the log, or among the mutations that are yet to be fetched.
-        // And until a transfer runs, no peer may have corrected the time.
-        if (Data.SweepsExpired && (Ready || (!_context.Stage.IsComplete && _repairs.Receiver.IsTransferring)))
-            _contents.Expiry.ExpireDue();
+        _walks.Tick();
         _repairs.Scheduler.CheckSuspects();
-        _contents.Reclaim();
         Copies.Tick();
         Cold.Tick();
-        _contents.Scrub();
         Data.Reads.Tick(Data.Writes.IsLimited);
         Markers.Tick();
         Leadership.Update();
@@ -275,8 +272,12 @@ public sealed partial class Replica : IDisposable
         Upgrades.Raise();
     }
 
-    /// <summary>Collects another slice of tombstones if <see cref="HasTombstonesToCollect"/>.</summary>
-    public void CollectTombstones() => _collector.CatchUp();
+    /// <summary>Does a slice of that work if <see cref="HasSliceDue"/>. Otherwise the ticks do all of it.</summary>
+    public void RunSlice()
+    {
+        _collector.CatchUp();
+        _walks.RunSlice();
+    }
 
     /// <summary>
     /// Puts what has collected into the outbox: pending mutations as one message, and one acknowledgement for each

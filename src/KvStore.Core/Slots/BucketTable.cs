@@ -158,19 +158,21 @@ internal unsafe struct BucketTable
     /// cache misses overlap. The table must not change meanwhile.
     /// </summary>
     /// <param name="visit">Gets the address of each record.</param>
-    /// <param name="stripes">Records of other stripes may be left out.</param>
-    public readonly void ForEach(Action<nint> visit, ulong stripes = ulong.MaxValue)
+    /// <param name="wanted">
+    /// A bit for each hash modulo their number, which is a power of two. Other records may be left out. Empty for all.
+    /// </param>
+    public readonly void ForEach(Action<nint> visit, ReadOnlySpan<ulong> wanted = default)
     {
-        // In a smaller table, a bucket may have records of several stripes.
-        if (_length / 2 < Stripes)
-            stripes = ulong.MaxValue;
+        // In a smaller table, a bucket may have the records of several bits.
+        if (wanted.IsEmpty || _length / 2 < wanted.Length * Stripes)
+            wanted = [ulong.MaxValue];
         Span<ulong> links = stackalloc ulong[ChainsAtOnce];
         var (bucket, count) = (0, 0);
         do
         {
             for (; count < links.Length && bucket < _length; bucket++)
             {
-                if (((stripes >> (bucket % Stripes)) & 1) != 0)
+                if (((wanted[(bucket / Stripes) & (wanted.Length - 1)] >> (bucket % Stripes)) & 1) != 0)
                     count += Enqueue(links, count, _buckets[bucket]);
             }
             var chains = links[..count];

@@ -12,7 +12,7 @@ public enum ChangeKind : byte
     /// <summary>A value that had expired is valid after all. It is written again once it has been fetched.</summary>
     Missing,
 
-    /// <summary>All entries up to the version of <see cref="Change.Entry"/> are removed.</summary>
+    /// <summary>The entries that <see cref="Change.Flush"/> covers are removed.</summary>
     Flushed,
 
     /// <summary>All entries and the flush version are removed, because the replica loads another's.</summary>
@@ -37,11 +37,20 @@ public readonly ref struct Change(ChangeKind kind, ReadOnlySpan<byte> name = def
     /// <summary>The stage in which it was made, for a listener that has subscribed early.</summary>
     public WriteStage Stage { get; internal init; }
 
-    /// <summary>True if any key may be gone.</summary>
+    /// <summary>True if any key may be gone, in <see cref="Database"/> if that is set.</summary>
     public bool AffectsAllKeys => Kind >= ChangeKind.Flushed;
+
+    /// <summary>The database of a flush of one; otherwise null.</summary>
+    public int? Database { get; private init; }
+
+    /// <summary>The flush, for <see cref="ChangeKind.Flushed"/>.</summary>
+    public FlushBound Flush => new(Entry.Version, Database);
 
     /// <summary>True if it only records that a stream's consumer was seen, which does not modify the key.</summary>
     public bool IsPoll => Entry.Kind == EntryKind.Value && StreamParts.NamesConsumer(Name);
+
+    internal static Change Of(FlushBound flush) =>
+        new(ChangeKind.Flushed, entry: new(flush.Version, EntryKind.Deleted, 0, [])) { Database = flush.Database };
 }
 
 /// <summary>Says whether the writes that are being made are final.</summary>

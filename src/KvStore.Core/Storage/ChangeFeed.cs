@@ -67,6 +67,8 @@ public sealed class ChangeFeed
     internal void Report(ChangeKind kind, VersionStamp version = default, ReadOnlySpan<byte> name = default) =>
         Report(new(kind, name, new(version, EntryKind.Deleted, 0, [])), isVisible: true);
 
+    internal void ReportFlush(FlushBound flush) => Report(Change.Of(flush), isVisible: true);
+
     internal void ReportCommitted(in Change change)
     {
         foreach (var listener in _committed)

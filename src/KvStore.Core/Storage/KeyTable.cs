@@ -13,6 +13,8 @@ internal sealed unsafe class KeyTable(Arena arena, MemberCodec codec, ulong seed
 
     public ref BucketTable Buckets => ref _buckets;
 
+    public DatabaseCells Databases { get; } = new();
+
     /// <summary>Grows whenever a packed record changes, or another may have taken its address.</summary>
     public long Changes { get; private set; }
 
@@ -65,8 +67,16 @@ internal sealed unsafe class KeyTable(Arena arena, MemberCodec codec, ulong seed
     {
         var record = Allocate(key, entry, form);
         _buckets.Add((nint)record, hash, this);
+        Databases.Add(key, hash);
         Changes++;
         return record;
+    }
+
+    /// <summary>Forgets all records, without freeing them.</summary>
+    public void Clear()
+    {
+        _buckets.Clear();
+        Databases.Clear();
     }
 
     /// <summary>

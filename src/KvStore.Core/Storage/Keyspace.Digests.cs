@@ -41,11 +41,16 @@ public sealed unsafe partial class Keyspace
     public UInt128 PartitionDigest(int partition) => DigestsOf(_partitions[partition]).Sum();
 
     /// <summary>
-    /// The sum of all digests, and a term for the flush version: equal on two replicas exactly when their contents are.
+    /// The sum of all digests, and a term for each flush: equal on two replicas exactly when their contents are.
     /// </summary>
     public UInt128 Digest()
     {
-        var sum = ContentHash.DigestTerm([], new EntryView(FlushVersion, EntryKind.Deleted, 0, []));
+        var sum = ContentHash.DigestTerm([], new EntryView(Flushes.OfAll, EntryKind.Deleted, 0, []));
+        foreach (var (version, database) in Flushes.Bounds)
+        {
+            if (database is { } only)
+                sum += ContentHash.DigestTerm([], new EntryView(version, EntryKind.Value, only, []));
+        }
         foreach (var partition in _partitions)
             sum += DigestsOf(partition).Sum();
         return sum;

@@ -1,45 +1,40 @@
+using System.Runtime.CompilerServices;
 using KvStore.Core.Memory;
-using KvStore.Core.Storage.Pages;
-using KvStore.Core.Storage.Sets;
 using KvStore.Core.Storage.Sweeps;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Storage;
 
-/// <content>Removes all entries up to a version.</content>
+// A flush is one mutation, which raises a flush version (FlushVersions). It usually covers nearly all entries, so the
+// keyspace does not visit them: it copies the few survivors, frees the whole arena, and writes the copies back. The
+// survivors are the entries of other databases, and newer writes that overtook the flush. If they are many, a sweep
+// removes the covered entries instead. That stalls the node, so a client's FLUSHDB then deletes key by key (FlushWalk).
+
+/// <content>Removes all entries up to a version, in one database or in all.</content>
 public sealed unsafe partial class Keyspace
 {
-    /// <summary>A flush copies its survivors only if they are at most one in this many entries.</summary>
+    /// <summary>Copying this many entries of other databases takes about ten milliseconds.</summary>
+    public const int MaxSparedEntries = 10_000;
+
+    /// <summary>A peer's flush copies its survivors only if they are at most one in this many entries.</summary>
     private const int EntriesPerSurvivor = 4;
 
-    /// <summary>Bounds the memory of those copies.</summary>
-    private const long MaxSurvivorBytes = 64 << 20;
+    // Every write compares its version with this.
+    private VersionStamp _newestFlush;
 
-    /// <summary>Raises the flush version and drops what it covers; how many entries.</summary>
-    public long RaiseFlushVersion(VersionStamp flushVersion)
+    /// <summary>The versions up to which entries are absent, and none comes back.</summary>
+    public FlushVersions Flushes
     {
-        if (flushVersion <= FlushVersion)
-            return 0;
-        Documents.OnLosingAll();
-        var before = FlushVersion;
-        FlushVersion = flushVersion;
-        Changes.Report(ChangeKind.Flushed, flushVersion);
-        if (UndoLog is not null)
-            return FlushUndoably(UndoLog, before);
-        // The usual FLUSHALL covers everything: millions of records need not be visited to be forgotten.
-        if (_newest <= flushVersion)
-            return DropAll();
-        // A few writes of other nodes overtook it. Writing those again is much cheaper than removing all the others.
-        if (TryCopyNewer(flushVersion) is { } survivors)
-            return DropAllBut(survivors);
-        var (count, flush) = (Count, new FlushSweep(flushVersion, _nowMs));
-        Run(cursor: 0, int.MaxValue, ref flush);
-        Reclaim(int.MaxValue);
-        return count - Count;
-    }
+        get;
+        private set => (field, _newestFlush) = (value, value.Newest);
+    } = FlushVersions.None;
+
+    /// <summary>Raises a flush version, drops the entries that it covers, and returns how many.</summary>
+    public long Flush(FlushBound flush) =>
+        Flushes.Covers(flush) ? 0 : Flush(flush, TryCopySurvivors(flush, Count / EntriesPerSurvivor));
 
     /// <summary>
-    /// Forgets everything, the flush version included, for a replica that discards its state and joins anew.
+    /// Forgets everything, the flush versions included, for a replica that discards its state and joins anew.
     /// </summary>
     public void Clear()
     {
@@ -47,131 +42,105 @@ public sealed unsafe partial class Keyspace
         Documents.OnLosingAll();
         Changes.Report(ChangeKind.Discarded);
         DropAll();
-        FlushVersion = VersionStamp.None;
+        Flushes = FlushVersions.None;
         _newest = VersionStamp.None;
     }
 
-    /// <summary>Lets entries of any version in again. Those that the flush has removed do not come back.</summary>
-    internal void ForgetFlush() => FlushVersion = VersionStamp.None;
+    /// <summary>Applies a client's flush. Returns false, and does nothing, if too many entries would survive.</summary>
+    internal bool TryFlush(FlushBound flush)
+    {
+        // A sweep of so few entries is quick too, but cannot be undone.
+        if (UndoLog is null && Count <= MaxSparedEntries)
+        {
+            Flush(flush);
+            return true;
+        }
+        if (TryCopySurvivors(flush, MaxSparedEntries) is not { } survivors)
+            return false;
+        Flush(flush, survivors);
+        return true;
+    }
+
+    /// <summary>Lets entries below some flushes in again. Those that were removed do not come back.</summary>
+    internal void ForgetFlushes(Func<VersionStamp, bool> matches) => Flushes = Flushes.Without(matches);
 
     /// <summary>Undoes a flush, and every write since.</summary>
     internal void PutBack(Flushed contents)
     {
         Documents.OnLosingAll();
         _arena.Dispose();
-        (_arena, FlushVersion) = (contents.Arena, contents.FlushVersion);
+        (_arena, Flushes) = (contents.Arena, contents.Flushes);
         contents.Partitions.CopyTo(_partitions, 0);
         foreach (var (slot, since) in contents.Suspects)
             _suspects[slot] = since;
         ListSuspects();
     }
 
-    // Starts again with empty partitions, so that the flush copies nothing.
-    private long FlushUndoably(IUndoLog log, VersionStamp before)
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private bool IsFlushed(ReadOnlySpan<byte> name, VersionStamp version) =>
+        version <= _newestFlush && version <= Flushes.Of(name);
+
+    private long Flush(FlushBound flush, SavedEntries? survivors)
     {
-        var dropped = Count;
-        log.OnFlushed(new Flushed(_arena, [.. _partitions], before, [.. _suspects]));
-        _arena = new Arena();
-        CreatePartitions();
+        var (count, before) = (Count, Flushes);
+        Documents.OnLosingAll();
+        Flushes = before.With(flush);
+        Changes.ReportFlush(flush);
+        if (survivors is null)
+        {
+            Sweep(flush);
+            return count - Count;
+        }
+        if (UndoLog is { } log)
+            HandOver(log, before);
         DropAll();
-        return dropped;
+        survivors.WriteTo(this, _nowMs);
+        return count - Count;
     }
 
-    private long DropAll()
+    private void Sweep(FlushBound flush)
     {
-        var dropped = Sum(static p => p.Clear());
+        CorruptStateException.ThrowUnless(UndoLog is null, "A flush that may be undone has too many survivors.");
+        var sweep = new FlushSweep(flush, _nowMs);
+        Run(cursor: 0, int.MaxValue, ref sweep);
+        Reclaim(int.MaxValue);
+    }
+
+    // The log keeps the old contents whole, so the flush needs no before-images.
+    private void HandOver(IUndoLog log, FlushVersions before)
+    {
+        Partition[] old = [.. _partitions];
+        log.OnFlushed(new Flushed(_arena, old, before, [.. _suspects]));
+        _arena = new Arena();
+        CreatePartitions();
+        for (var i = 0; i < Partitions; i++)
+            _partitions[i].Succeed(old[i]);
+    }
+
+    private void DropAll()
+    {
+        foreach (var partition in _partitions)
+            partition.Clear();
         _arena.Reset();
         _suspects.Clear();
         _suspectSlots = [];
-        return dropped;
     }
 
-    /// <summary>Copies the entries above a version; null if they are too many, or copies would lose state.</summary>
-    private SavedEntries? TryCopyNewer(VersionStamp version)
+    /// <summary>Null if they are too many, or copies would lose state.</summary>
+    private SavedEntries? TryCopySurvivors(FlushBound flush, long maxEntries)
     {
+        if (flush.Database is null && _newest <= flush.Version)
+            return new();
         // A copy of a corrupt record would get a matching digest.
         if (_suspects.Count > 0)
             return null;
-        var (survivors, records) = (new SavedEntries(), new List<nint>());
-        var newer = new NewerEntries(version, survivors, Count / EntriesPerSurvivor);
-        foreach (var partition in _partitions)
-        {
-            records.Clear();
-            partition.Keys.Buckets.ForEach(
-                record =>
-                {
-                    if (((Record*)record)->Clock >= version.Clock || ((Record*)record)->Form != RecordForm.Plain)
-                        records.Add(record);
-                },
-                partition.StripesFrom(version.Clock));
-            foreach (Record* record in records)
-            {
-                if (!TrySave(partition, record, ref newer, survivors))
-                    return null;
-            }
-        }
-        return survivors;
-    }
-
-    private static bool TrySave(Partition partition, Record* record, ref NewerEntries newer, SavedEntries survivors)
-    {
-        var key = partition.MembersOf(record);
-        if (record->Clock < newer.Version.Clock && key.NewestVersion() <= newer.Version
-            && key.Rule.Version <= newer.Version)
-            return true;
-        for (var set = key.First; set.Exists; set = set.Next)
-        {
-            if (set.IsRetired && set.Sums.Newest > newer.Version)
-                return false;
-        }
-        survivors.Add(partition, record, ref newer);
-        return !newer.AreTooMany;
-    }
-
-    private long DropAllBut(SavedEntries survivors)
-    {
-        var dropped = DropAll();
-        survivors.WriteTo(this, _nowMs);
-        return dropped - Count;
-    }
-
-    private struct NewerEntries(VersionStamp version, SavedEntries saved, long maxCount) : IEntryJudge
-    {
-        public readonly VersionStamp Version => version;
-
-        public bool AreTooMany { get; private set; }
-
-        public bool MayStay(ReadOnlySpan<byte> key, in EntryView entry)
-        {
-            AreTooMany |= entry.Version > version
-                && (saved.Count == maxCount || saved.Bytes + entry.Stored.Raw.Length > MaxSurvivorBytes);
-            return entry.Version > version && !AreTooMany;
-        }
-    }
-
-    private readonly struct FlushSweep(VersionStamp upTo, long nowMs) : ISweep
-    {
-        public bool Needs(Partition partition, WalkPass pass) => pass == WalkPass.Keys;
-
-        public int OnPage(Partition partition, Record* key, Page* page) => 0;
-
-        public int OnKey(Partition partition, Record* key)
-        {
-            var place = partition.PlaceOf(key);
-            // A corrupt key is left to anti-entropy.
-            if (partition.Keys.Find(Record.Key(key), place.Hash) != key)
-                return 0;
-            partition.DropUpTo(ref place, upTo, undoLog: null);
-            if ((place = place.Own).Exists && place.Version(partition.Codec) <= upTo)
-                partition.Remove(ref place);
-            // Its expiry entry may be gone, and its members not.
-            if (place.Key != null)
-                partition.Expirer.ReviewKey(place, nowMs);
-            return 0;
-        }
+        if (flush.Database is { } only && Sum(p => p.Counts.Keys - p.Counts.Databases[only].Keys) > maxEntries)
+            return null;
+        var survivors = new FlushSurvivors(flush, maxEntries);
+        return Array.TrueForAll(_partitions, survivors.TryAdd) ? survivors.Saved : null;
     }
 
     /// <summary>All that a keyspace had before a flush.</summary>
     internal sealed record Flushed(
-        Arena Arena, Partition[] Partitions, VersionStamp FlushVersion, KeyValuePair<int, VersionStamp>[] Suspects);
+        Arena Arena, Partition[] Partitions, FlushVersions Flushes, KeyValuePair<int, VersionStamp>[] Suspects);
 }

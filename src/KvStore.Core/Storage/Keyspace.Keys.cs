@@ -116,7 +116,7 @@ public sealed unsafe partial class Keyspace
         if (place.Type == KeyType.None && partition.MembersOf(place.Key).NewestVersion() is var members
             && members > newest)
             newest = members;
-        return newest > FlushVersion ? newest : FlushVersion;
+        return IsFlushed(name, newest) ? Flushes.Of(name) : newest;
     }
 
     /// <summary>When the collection under a storage key expires, in Unix milliseconds; 0 for never.</summary>
@@ -197,7 +197,7 @@ public sealed unsafe partial class Keyspace
     /// <summary>True only if nothing under a key is newer than a clock, has expired or may be corrupt.</summary>
     internal bool IsSettled(ReadOnlySpan<byte> key, ulong clock, long nowMs)
     {
-        if (FlushVersion.Clock > clock || HasFieldDeadlines(key))
+        if (Flushes.Of(key).Clock > clock || HasFieldDeadlines(key))
             return false;
         var place = Find(key, out var partition);
         var members = partition.MembersOf(place.Key);

@@ -27,7 +27,7 @@ public sealed unsafe partial class Keyspace
         var version = run.Shared.Version;
         var partition = Locate(run.Prefix, out var place);
         replaced = place.OwnVersion(_codec);
-        if (version <= FlushVersion || version <= replaced)
+        if (IsFlushed(run.Prefix, version) || version <= replaced)
             return new(run.Count, defaultValue: false);
         if (replaced > known || !TryPrepare(partition, ref place, run))
             return new(run.Count, defaultValue: true);
@@ -54,7 +54,7 @@ public sealed unsafe partial class Keyspace
         partition.TallyWhole(place, set, +1);
         partition.TallyKey(place.Key, +1);
 
-        partition.NoteClock(place.Hash, version.Clock);
+        partition.NoteWrite(place.Hash, run.Shared);
         Uses.Touch(place.Key, place.Hash);
         _newest = version > _newest ? version : _newest;
         for (var member = run.Read(); Changes.HasListeners && member.MoveNext();)

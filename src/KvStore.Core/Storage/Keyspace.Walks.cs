@@ -22,6 +22,9 @@ public sealed unsafe partial class Keyspace
     /// <summary>Moving a key out of a sparse chunk costs as much as freeing this many members.</summary>
     private const int MembersPerRelocation = 4;
 
+    /// <summary>Where no deadline has passed, spent expiry entries are sought at this part of the usual pace.</summary>
+    private const int RestingPace = 10;
+
     // Where the collection of deleted members goes on, and where a compaction does.
     private ulong _collectedCursor;
     private ulong _compactedCursor;
@@ -73,6 +76,33 @@ public sealed unsafe partial class Keyspace
         cursor = Run(cursor, buckets, ref sweep);
         expired += sweep.Expired;
         return cursor;
+    }
+
+    /// <summary>As <see cref="Expire"/>, but it skips or slows down in partitions where nothing is due.</summary>
+    internal ulong ExpireDue(ulong cursor, int buckets, long nowMs, ref int expired)
+    {
+        var (index, within) = ((int)(cursor & (Partitions - 1)), cursor >> PartitionBits);
+        var sweep = new ExpirySweep(new(nowMs, ulong.MaxValue));
+        while (buckets > 0 && index < Partitions)
+        {
+            var partition = _partitions[index];
+            var isDue = partition.Deadlines.MayHavePassed(nowMs) || partition.Counts.Missing > 0;
+            if (within == 0 && !isDue && partition.Counts.Rules == 0)
+            {
+                index++;
+                continue;
+            }
+            if (within == 0)
+                partition.Deadlines.BeginPass();
+            within = Step(partition, within, ref sweep, ref buckets);
+            buckets -= isDue ? 0 : RestingPace - 1;
+            if (within != 0)
+                continue;
+            partition.Deadlines.EndPass();
+            index++;
+        }
+        expired += sweep.Expired;
+        return index == Partitions ? 0 : (within << PartitionBits) | (uint)index;
     }
 
     /// <summary>

@@ -69,7 +69,7 @@ public sealed unsafe partial class Keyspace
     {
         previous = VersionStamp.None;
         stored = default;
-        if (entry.Version <= FlushVersion)
+        if (IsFlushed(key, entry.Version))
             return ApplyOutcome.Superseded;
         if (_newest < entry.Version)
             _newest = entry.Version;
@@ -131,7 +131,7 @@ public sealed unsafe partial class Keyspace
     {
         var partition = LocateOwner(key, out var place);
         CorruptStateException.ThrowUnless(
-            place.Key == null && members.Newest > FlushVersion, "A key was written while its collection was built.");
+            place.Key == null && members.Newest > _newestFlush, "A key was written while its collection was built.");
         members.Store(partition, ref place, key);
         Uses.Touch(place.Key, place.Hash);
         if (_newest < members.Newest)

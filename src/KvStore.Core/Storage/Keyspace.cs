@@ -60,11 +60,6 @@ public sealed unsafe partial class Keyspace : IDisposable
     }
 
     /// <summary>
-    /// Every entry at or below this version is absent, and none comes back. Raised by FLUSHALL, never lowered.
-    /// </summary>
-    public VersionStamp FlushVersion { get; private set; }
-
-    /// <summary>
     /// While true, a value replaces its own expired tombstone. The log has it because it was missing then, which the
     /// time of the replay cannot tell.
     /// </summary>

@@ -56,6 +56,8 @@ internal sealed unsafe partial class Partition
 
     public FieldExpirer Fields { get; }
 
+    public EarliestDeadline Deadlines { get; } = new();
+
     public PartitionCounts Counts { get; } = new();
 
     /// <summary>Of the slots in this range.</summary>
@@ -99,7 +101,7 @@ internal sealed unsafe partial class Partition
     public void Write(
         ref EntryPlace place, ReadOnlySpan<byte> name, in EntryView entry, in MemberOptions options = default)
     {
-        NoteClock(place.Hash, entry.Version.Clock);
+        NoteWrite(place.Hash, entry);
         if (place.IsMember)
             Members.Write(ref place, name, entry, options);
         else
@@ -115,7 +117,7 @@ internal sealed unsafe partial class Partition
         var record = place.Key;
         if (record == null || !record->HasShapeOf(entry))
             return false;
-        NoteClock(place.Hash, entry.Version.Clock);
+        NoteWrite(place.Hash, entry);
         var key = ContentHash.OfKey(name);
         var body = Record.Body(record);
         var old = new EntryView(Record.Version(record, _incarnations), entry.Kind, Record.ExpiresAtMs(record), body);
@@ -126,7 +128,16 @@ internal sealed unsafe partial class Partition
         return true;
     }
 
-    /// <summary>Notes the clock of an entry that is written under the key with this hash.</summary>
+    /// <summary>Notes the clock and the deadline of an entry that is written under the key with this hash.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public void NoteWrite(ulong hash, in EntryView entry)
+    {
+        NoteClock(hash, entry.Version.Clock);
+        if (entry is { ExpiresAtMs: not 0, Kind: EntryKind.Value })
+            Deadlines.Note(entry.ExpiresAtMs);
+    }
+
+    /// <summary>The same for an entry without a deadline.</summary>
     public void NoteClock(ulong hash, ulong clock)
     {
         ref var newest = ref _newestClocks[hash % BucketTable.Stripes];
@@ -242,15 +253,20 @@ internal sealed unsafe partial class Partition
         return freed + (merged / bucketsPerMember);
     }
 
-    /// <summary>Forgets every entry, and returns how many. The arena gives their memory back.</summary>
-    public long Clear()
+    /// <summary>Forgets every entry. The arena gives their memory back.</summary>
+    public void Clear()
     {
-        var dropped = Counts.Entries;
-        Keys.Buckets.Clear();
+        Keys.Clear();
         Large.Clear();
         Counts.Clear();
         Digests.Clear();
-        return dropped;
+    }
+
+    /// <summary>Takes the place of a flushed partition, for the walks that are running and for the counters.</summary>
+    public void Succeed(Partition flushed)
+    {
+        Large.Pages.Succeed(flushed.Large.Pages);
+        Expirer.Succeed(flushed.Expirer);
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]

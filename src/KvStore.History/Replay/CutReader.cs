@@ -90,7 +90,7 @@ internal sealed class CutReader(long momentMs, bool isBeforeFlush, Action<ReadOn
                     Add(record, mayBeCollected: false);
                 break;
             case FlushVersionItem { Version.Clock: > 0 } flush:
-                Add(new(RecordKind.Flush, flush.Version, VersionStamp.None, 0, [], []), mayBeCollected: false);
+                Add(EntryRecord.Of(flush.Flush), mayBeCollected: false);
                 break;
             case TruncationItem step:
                 _truncations[step.Origin] = step;

@@ -1,6 +1,5 @@
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
-using KvStore.Core.Versioning;
 
 namespace KvStore.History.Replay;
 
@@ -23,24 +22,28 @@ internal sealed class FlushFinder
                 _announced.Add(marker);
                 return [];
             case FlushVersionItem { Version.Clock: > 0 } flush:
-                return [new(flush.Version, Database: null)];
+                return [new(flush.Version, flush.Flush.Database)];
             case MutationsItem { Message: var message }:
                 var found = _announced.Count > 0 ? TakeAnnounced(message) : [];
-                return FirstFlushIn(message) is { } version ? [.. found, new(version, Database: null)] : found;
+                return FlushesIn(message) is { } flushes ? [.. found, .. flushes] : found;
             default:
                 return [];
         }
     }
 
-    private static VersionStamp? FirstFlushIn(Mutations message)
+    // The first of each database: a transaction is undone as a whole.
+    private static IEnumerable<FlushMarkerItem>? FlushesIn(Mutations message)
     {
+        List<FlushMarkerItem>? flushes = null;
         for (var rest = message.Records.Span; !rest.IsEmpty;)
         {
             var record = rest;
-            if (EntryRecord.Skip(ref rest, out _) == RecordKind.Flush)
-                return EntryRecord.Read(ref record, message.Origin).Version;
+            if (EntryRecord.Skip(ref rest, out _) != RecordKind.Flush)
+                continue;
+            var (version, database) = EntryRecord.Read(ref record, message.Origin).Flush;
+            (flushes ??= []).Add(new(version, database));
         }
-        return null;
+        return flushes?.DistinctBy(static flush => flush.Database);
     }
 
     // An origin stamps in order, so a flush that it has passed without that mutation was undone.

@@ -220,7 +220,7 @@ internal sealed class Snapshotter(
         if (took > LongestChunk)
             LongestChunk = took;
         if (running.HasAllChunks)
-            file.Complete(running.Claims.Concat(Markers?.Trailer ?? []));
+            file.Complete(running.Claims.Concat([.. replica.Persistence.SnapshotFlushes, .. Markers?.Trailer ?? []]));
     }
 
     private void EndIfDone()

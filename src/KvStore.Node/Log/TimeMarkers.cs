@@ -2,7 +2,7 @@ using KvStore.Core.Log;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
-using KvStore.Core.Versioning;
+using KvStore.Core.Storage;
 
 namespace KvStore.Node.Log;
 
@@ -12,7 +12,7 @@ namespace KvStore.Node.Log;
 /// </summary>
 internal sealed class TimeMarkers(Replica replica, bool isEnabled)
 {
-    private VersionStamp? _flush;
+    private FlushVersions? _flushes;
     private long _clockMs;
     private long _markedMs;
 
@@ -41,10 +41,10 @@ internal sealed class TimeMarkers(Replica replica, bool isEnabled)
 
     private void Mark(LogWriter writer, LogItem item)
     {
-        var (nowMs, flush) = (replica.NowMs, replica.Data.FlushVersion);
-        var isFlush = flush != (_flush ??= flush) && item is MutationsItem or FlushVersionItem;
+        var (nowMs, flushes) = (replica.NowMs, replica.Data.Flushes);
+        var isFlush = !ReferenceEquals(flushes, _flushes ??= flushes) && item is MutationsItem or FlushVersionItem;
         if (isFlush)
-            _flush = flush;
+            _flushes = flushes;
         if (item is MutationsItem { Message: var message })
         {
             // One turn may have several flushes.

@@ -1,6 +1,6 @@
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Lifecycle;
-using KvStore.Core.Versioning;
+using KvStore.Core.Storage;
 using KvStore.Node.Disk;
 using KvStore.Node.Observation;
 
@@ -18,7 +18,7 @@ internal sealed class DatabaseLog(ILoggingAdapter log, Replica replica)
     private long? _rivalErrorAtMs;
     private IReadOnlyList<CommitFork> _forks = [];
     private long _forgotten;
-    private VersionStamp _flush;
+    private FlushBound _flush;
     private bool _hasStoppedLoading;
 
     /// <summary>Called with every tick.</summary>
@@ -48,9 +48,10 @@ internal sealed class DatabaseLog(ILoggingAdapter log, Replica replica)
             return;
         _flush = replica.Returns.UnreplicatedFlush;
         log.Warning(
-            "the FLUSHALL of {0:u} may not have reached the majority, and is not repeated because it would delete "
+            "the {0} of {1:u} may not have reached the majority, and is not repeated because it would delete "
                 + "their data; run it again if you still want that",
-            DateTimeOffset.FromUnixTimeMilliseconds((long)(_flush.Clock >> HybridClock.CounterBits)));
+            _flush.Database is { } only ? $"FLUSHDB in database {only}" : "FLUSHALL",
+            DateTimeOffset.FromUnixTimeMilliseconds(_flush.Version.UnixMs));
     }
 
     private void ObserveForgotten()

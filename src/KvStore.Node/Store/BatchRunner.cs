@@ -108,7 +108,7 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
         // A slow sync can make a reservation durable only after it has run out, and an idle node asks for no other.
         if (_clock is { IsOver: false } || (_removals.HasWork && shard.AwaitsClockReservation))
             ExtendClockReservation();
-        if ((_removals.HasWork && !shard.AwaitsClockReservation) || shard.Replica.HasTombstonesToCollect)
+        if ((_removals.IsDue && !shard.AwaitsClockReservation) || shard.Replica.HasSliceDue)
             QueueSlice();
         EndBurstSoon();
         _gate.ReturnAnnounced(shard.Log.Answerable);
@@ -151,7 +151,7 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
     {
         _isSliceQueued = false;
         _removals.RunSlice();
-        shard.Replica.CollectTombstones();
+        shard.Replica.RunSlice();
         _ready.GrantSlice();
         if (_ready.NeedsSlice)
             QueueSlice();
@@ -237,7 +237,7 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
     {
         var log = shard.Log;
         var isLogFull = log.AnswersReads;
-        var flushed = isLogFull ? shard.Replica.Data.FlushVersion : default;
+        var flushes = isLogFull ? shard.Replica.Data.Flushes : null;
         var lastChange = links.LastChange;
         var lastNumber = shard.Replica.Status.LastNumber;
         var status = held ?? _dispatcher.Run(batch.Commands, batch.Session);
@@ -247,7 +247,7 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
         else if (batch.Session.Announcement is { IsOver: true })
             batch.Session.Announcement = null;
         shard.Drain();
-        var isReadOnFullLog = isLogFull && flushed == shard.Replica.Data.FlushVersion;
+        var isReadOnFullLog = isLogFull && ReferenceEquals(flushes, shard.Replica.Data.Flushes);
         var wait = ReplyRule.Decide(FactsOf(batch, awaitsCopies, isReadOnFullLog));
         batch.OwesCopy = wait == ReplyWait.Copy && status == BatchStatus.Suspended;
         if (status == BatchStatus.Suspended)
@@ -256,7 +256,7 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
             shard.HoldForCopy(batch, status);
         else
             _gate.Return(batch, status, wait == ReplyWait.None, log.Awaited, log.Answerable);
-        if (_removals.HasWork)
+        if (_removals.IsDue || shard.Replica.HasSliceDue)
             QueueSlice();
         EndBurstSoon();
     }

@@ -3,6 +3,7 @@ using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.MutationStreams;
 using KvStore.Node.Clients;
 using KvStore.Serving.Dispatch;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Node.Store;
 
@@ -10,6 +11,7 @@ namespace KvStore.Node.Store;
 internal sealed class CopyRule(Replica replica)
 {
     private readonly CopyWait _copies = replica.CopyWait;
+    private readonly KeyReads _reads = new(replica.Data);
 
     /// <summary>Call it after a run of a batch, before the log is written.</summary>
     /// <param name="batch">The batch.</param>
@@ -27,7 +29,9 @@ internal sealed class CopyRule(Replica replica)
         }
         if (_copies.IsPromiseOutdated && replica.Ready && !StatusCommands.AreAll(batch.Commands))
             _copies.RenewPromise(numberBefore);
-        return _copies.MustWait;
+        // The copy of a large write takes long, and reads of other keys need not wait for it.
+        return _copies.MustWait
+            && !_reads.ShowNothingSince(batch.Commands, batch.Session.Database, _copies.ConfirmedClock);
     }
 
     private bool ReplyAtOnce(bool isWrite)

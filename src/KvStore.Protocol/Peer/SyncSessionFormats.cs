@@ -3,14 +3,14 @@ using KvStore.Core.Binary;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
-using KvStore.Core.Versioning;
 
 namespace KvStore.Protocol.Peer;
 
 /// <summary>
-/// The messages of anti-entropy. Two fields are their own:
+/// The messages of anti-entropy. Three fields are their own:
 /// <code>
 ///   slots      32: a bit for each slot of a partition
+///   flushes    for each database with a flush version of its own: -1 in 4, database 2, version 16
 ///   suspects   count 4, then 2 each, rising
 /// </code>
 /// </summary>
@@ -18,6 +18,10 @@ internal static class SyncSessionFormats
 {
     private const int FixedBytes = 160;
     private const int DigestBytes = 16;
+    private const int FlushBytes = 22;
+
+    /// <summary>Precedes the flush of a database. The count of the suspects, which follow, is never negative.</summary>
+    private const int FlushMark = -1;
 
     public static IReadOnlyList<ByteFormat<PeerMessage>> All { get; } =
     [
@@ -70,7 +74,7 @@ internal static class SyncSessionFormats
         var digests = new UInt128[bytes.Length / DigestBytes];
         for (var i = 0; i < digests.Length; i++)
             digests[i] = BinaryPrimitives.ReadUInt128LittleEndian(bytes[(i * DigestBytes)..]);
-        return new DigestReply(replica, transfer, partition, donor.FlushVersion, donor.Vector, digests)
+        return new DigestReply(replica, transfer, partition, donor.Flushes, donor.Vector, digests)
         {
             Slots = slots,
             Collected = donor.Collected,
@@ -144,7 +148,7 @@ internal static class SyncSessionFormats
         var step = ReadStep(ref from);
         var (count, records) = step == TransferStep.List ? ReadListed(ref from) : from.Records();
         return new TransferChunk(
-            replica, transfer, cursor, answer, part, more, next, donor.FlushVersion, donor.Vector, count, records)
+            replica, transfer, cursor, answer, part, more, next, donor.Flushes, donor.Vector, count, records)
         {
             Step = step,
             Collected = donor.Collected,
@@ -163,22 +167,37 @@ internal static class SyncSessionFormats
     private static int SizeOf(Donor donor) =>
         FixedBytes
             + ((donor.Vector.Count + donor.Collected.Count) * ReplicationFields.VectorEntryBytes)
+            + (donor.Flushes.Bounds.Length * FlushBytes)
             + (donor.Suspects.Count * sizeof(ushort));
 
     private static void Write(ByteWriter to, Donor donor)
     {
-        to.Version(donor.FlushVersion);
+        to.Version(donor.Flushes.OfAll);
         to.Vector(donor.Vector);
         to.Vector(donor.Collected);
         to.UInt64(donor.CollectedClock);
         to.UInt64(donor.Registry);
+        foreach (var (version, database) in donor.Flushes.Bounds)
+        {
+            if (database is not { } only)
+                continue;
+            to.Int32(FlushMark);
+            to.Database(only);
+            to.Version(version);
+        }
         to.Int32(donor.Suspects.Count);
         foreach (var slot in donor.Suspects)
             to.UInt16(slot);
     }
 
-    private static Donor ReadDonor(ref ByteReader from) =>
-        new(from.Stamp(), from.Vector(), from.Vector(), from.Clock(), from.UInt64(), ReadSuspects(ref from));
+    private static Donor ReadDonor(ref ByteReader from)
+    {
+        List<FlushBound> flushes = [new(from.Stamp())];
+        var (vector, collected, clock, registry) = (from.Vector(), from.Vector(), from.Clock(), from.UInt64());
+        for (var ahead = from; ahead.Int32() == FlushMark; from = ahead)
+            flushes.Add(new(Database: ahead.Database(), Version: ahead.Stamp()));
+        return new(FlushVersions.From(flushes), vector, collected, clock, registry, ReadSuspects(ref from));
+    }
 
     private static int[] ReadSuspects(ref ByteReader from)
     {
@@ -232,7 +251,7 @@ internal static class SyncSessionFormats
 
     /// <summary>What a donor says of itself with each answer.</summary>
     private readonly record struct Donor(
-        VersionStamp FlushVersion,
+        FlushVersions Flushes,
         VersionVector Vector,
         VersionVector Collected,
         ulong CollectedClock,
@@ -240,9 +259,9 @@ internal static class SyncSessionFormats
         IReadOnlyList<int> Suspects)
     {
         public static Donor Of(DigestReply m) =>
-            new(m.FlushVersion, m.Vector, m.Collected, m.CollectedClock, m.Registry, m.Suspects);
+            new(m.Flushes, m.Vector, m.Collected, m.CollectedClock, m.Registry, m.Suspects);
 
         public static Donor Of(TransferChunk m) =>
-            new(m.FlushVersion, m.Vector, m.Collected, m.CollectedClock, m.Registry, m.Suspects);
+            new(m.Flushes, m.Vector, m.Collected, m.CollectedClock, m.Registry, m.Suspects);
     }
 }

@@ -147,6 +147,8 @@ internal sealed class LiveIndexes(IndexCatalog catalog, CommandViews views, ISea
     // Marking a key is harmless if its change is undone, and a transaction's query must know its writes.
     void IChangeListener.OnChange(in Change change)
     {
+        if (change.Database is not (null or 0))
+            return;
         if (change.AffectsAllKeys)
         {
             _byName.Values.ToList().ForEach(Remove);

@@ -12,16 +12,23 @@ namespace KvStore.Serving.Messaging;
 /// </summary>
 public sealed class TopologyHints(Replica replica, Subscriptions subscriptions, IServerInfo server)
 {
+    /// <summary>Listing the nodes is a tenth of a tick, and a new one is not missed sooner than this.</summary>
+    private const long ListIntervalMs = 500;
+
     private static readonly byte[] Channel = [.. "__Booksleeve_MasterChanged"u8];
     private static readonly byte[] AnyServer = [.. "*"u8];
 
     private readonly PushEncoder _encoder = new();
     private List<IncarnationId> _present = [];
+    private long _listAtMs;
 
     /// <summary>Call it about ten times a second.</summary>
     public void Tick()
     {
         var hasLostNode = !_present.TrueForAll(replica.Health.IsPresent);
+        if (!hasLostNode && replica.ElapsedMs < _listAtMs)
+            return;
+        _listAtMs = replica.ElapsedMs + ListIntervalMs;
         _present = [.. replica.Groups.Present.Select(static node => node.Replica)];
         if (!hasLostNode)
             return;

@@ -32,7 +32,7 @@ internal sealed class FollowerReads(CommandViews views, CommandTable table, Call
 {
     private readonly Replica _replica = views.Replica;
     private readonly ReadIndex _index = views.Replica.Quorum.Reads;
-    private readonly bool[] _isEligible = [.. table.WithSubcommands.Select(IsEligible)];
+    private readonly bool[] _isEligible = [.. table.WithSubcommands.Select(KeyReads.Includes)];
 
     // One for each question that has not ended.
     private readonly Queue<ReadWait> _waiting = new();
@@ -87,18 +87,6 @@ internal sealed class FollowerReads(CommandViews views, CommandTable table, Call
     {
         if (NeedsQuestion)
             _index.Ask();
-    }
-
-    // The others depend on the leader's clock, on a cursor, or on keys that they do not name.
-    private static bool IsEligible(CommandSpec spec)
-    {
-        if (!spec.Has(CommandFlags.ReadOnly) || spec.MayWrite)
-            return false;
-        if (spec.Has(CommandFlags.Blocking | CommandFlags.Watches))
-            return false;
-        if (spec.Has(CommandTraits.ReadsOnLeader))
-            return false;
-        return spec.Reach is Reach.Keys or Reach.EachKey;
     }
 
     private ReadWait Join()

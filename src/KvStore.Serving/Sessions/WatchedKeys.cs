@@ -103,8 +103,11 @@ internal sealed class WatchedKeys(ChangeFeed changes, RunningTransaction transac
     {
         if (change.AffectsAllKeys)
         {
-            foreach (var watches in _watched.Values)
-                BreakAtCommit(watches, isGone: true, change.Stage);
+            foreach (var (key, watches) in _watched)
+            {
+                if (change.Flush.AppliesTo(key))
+                    BreakAtCommit(watches, isGone: true, change.Stage);
+            }
         }
         else if (_watched.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(KeyOf(change.Name), out var watches))
         {

@@ -16,11 +16,18 @@ internal sealed record ListedReplica(string Host, int Port, long Offset, long Si
 /// </summary>
 public sealed class ReplicaList(Replica replica, SentinelView sentinel)
 {
+    /// <summary>Several times within a leader timeout, so the list is known before the majority is missed.</summary>
+    private const long ObserveIntervalMs = 300;
+
     private IReadOnlyList<ListedReplica> _ofMajority = [];
     private long _majorityAtMs;
 
     /// <summary>Call it about ten times a second.</summary>
-    public void Tick() => Observe();
+    public void Tick()
+    {
+        if (replica.ElapsedMs >= _majorityAtMs + ObserveIntervalMs)
+            Observe();
+    }
 
     /// <summary>The list at this moment.</summary>
     internal IReadOnlyList<ListedReplica> Observe()

@@ -152,7 +152,7 @@ public sealed class VerifyTests : IDisposable
         empty.Replica.Writes.FlushAll();
         (await RunAsync($"verify {empty.Port} {other.Port}")).ShouldBe(ExitCode.ErrorReply);
         _kv.Output.ShouldMatch(
-            "differs: a FLUSHALL did not reach every node .floors: node-3 [1-9][0-9.]+@9, node-4 0.0@0");
+            "differs: a flush did not reach every node .floors: node-3 [1-9][0-9.]+@9, node-4 0.0@0");
     }
 
     [Fact]

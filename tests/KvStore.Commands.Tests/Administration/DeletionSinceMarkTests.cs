@@ -43,7 +43,7 @@ public sealed class DeletionSinceMarkTests : IDisposable
         Publish("n2", "k").ShouldBe(Kept);
         Crash("n1");
         Publish("n2", "k").ShouldBe(Kept);
-        Publish("n2", "untouched").ShouldStartWith(deletion == "FLUSHALL" ? Kept : Published);
+        Publish("n2", "untouched").ShouldStartWith(deletion is "FLUSHALL" or "FLUSHDB" ? Kept : Published);
     }
 
     [Theory]

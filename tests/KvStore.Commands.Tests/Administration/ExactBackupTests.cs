@@ -50,6 +50,22 @@ public sealed class ExactBackupTests : IDisposable
         copy.ShouldBeCurrent();
     }
 
+    [Theory]
+    [InlineData("FLUSHDB")]
+    [InlineData("MULTI\nFLUSHDB\nEXEC")]
+    public void A_flush_of_one_database_during_the_walk_removes_only_its_keys_from_the_copy(string flush)
+    {
+        _store.Upgrade();
+        SendForEach("SELECT 1\nSET k# kept\nSELECT 0\nSET k# flushed");
+        var copy = new TestCopy(_store.Replica);
+        copy.Read(bytes: 600);
+
+        _store.Send($"{flush}\nSET new v\n");
+        copy.Read();
+
+        copy.ShouldBeCurrent().Count.ShouldBe(21);
+    }
+
     [Fact]
     public void No_cut_falls_beyond_a_gap()
     {

@@ -38,7 +38,7 @@ public sealed class KvDataTests
         var partitions = Digests("PARTITIONS");
         partitions.Count.ShouldBe(64);
         var flushVersion =
-            ContentHash.DigestTerm([], new EntryView(_store.Replica.Data.FlushVersion, EntryKind.Deleted, 0, []));
+            ContentHash.DigestTerm([], new EntryView(_store.Replica.Data.Flushes.OfAll, EntryKind.Deleted, 0, []));
         Sum(partitions).ShouldBe(_store.Replica.Data.Digest() - flushVersion);
         for (var partition = 0; partition < 64; partition++)
         {

@@ -48,9 +48,13 @@ internal sealed class TestCopy(Replica replica)
         while (!block.IsEmpty)
         {
             var rest = block.Span;
-            var slot = Slot.Of(EntryRecord.Read(ref rest, IncarnationId.None).Key);
+            var read = EntryRecord.Read(ref rest, IncarnationId.None);
+            var ranges = read.Kind == RecordKind.Flush
+                ? Enumerable.Range(0, RangeSet.Ranges)
+                : [Slot.Of(read.Key) / RangeSet.SlotsPerRange];
             var record = block[..^rest.Length];
-            yield return (slot / RangeSet.SlotsPerRange, record);
+            foreach (var range in ranges)
+                yield return (range, record);
             block = block[record.Length..];
         }
     }

@@ -3,13 +3,15 @@ using KvStore.Commands.Tests.Blocking;
 using KvStore.Commands.Tests.Routing;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
-using KvStore.Core.Versioning;
+using KvStore.Core.Storage;
 using KvStore.Serving.Families.Keys;
 using KvStore.Serving.Pipeline;
 
 namespace KvStore.Commands.Tests.Removals;
 
-/// <summary>Flushes of more keys than one step takes. Time stands still, so a slice ends by its steps.</summary>
+/// <summary>
+/// Flushes that delete key by key, because database 2 is large too. Time stands still, so a slice ends by its steps.
+/// </summary>
 public sealed class SlicedFlushTests
 {
     private const int Keys = KeyspaceCommands.MaxEntriesFlushedAtOnce + 2_000;
@@ -64,17 +66,38 @@ public sealed class SlicedFlushTests
         cluster.Ask(0, "SELECT 1", "GET other").ShouldBe("OK 1");
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void The_only_replica_raises_the_flush_version_unless_another_database_has_keys(bool hasOther)
+    [Fact]
+    public void No_more_than_two_slices_are_in_flight()
     {
-        using var groups = TestGroups.OfDefaultGroup("n1");
-        var (client, replica) = (groups.Connect("n1"), groups["n1"].Replica);
-        groups.Net.Turn(replica, Fill);
-        client.Lines("SELECT 1", hasOther ? "SET other 1" : "PING", "SELECT 0");
-        client.Lines("FLUSHDB", "DBSIZE", "SELECT 1", "DBSIZE").ShouldBe($"OK 0 OK {(hasOther ? 1 : 0)}");
-        (replica.Data.FlushVersion == VersionStamp.None).ShouldBe(hasOther);
+        using var cluster = FilledCluster(keys: 3 * Keys);
+        cluster.Send(0, "FLUSHDB");
+        WriteSlice(cluster);
+        WriteSlice(cluster);
+        var left = cluster[0].Replica.Data.Count;
+
+        WriteSlice(cluster);
+        (cluster[0].Removals.IsDue, cluster[0].Replica.Data.Count).ShouldBe((false, left));
+
+        cluster.Settle();
+        cluster[0].Removals.IsDue.ShouldBeTrue();
+    }
+
+    [Fact]
+    public void A_peer_that_acknowledges_nothing_delays_the_slices_only_for_the_patience()
+    {
+        using var cluster = FilledCluster(keys: 3 * Keys);
+        var slow = cluster[2].Replica.Incarnation;
+        cluster.Nodes.Cluster.Loses = (_, to, message) => to == slow && message is Mutations or DigestReply;
+        var client = cluster.Send(0, "FLUSHDB");
+        RunSlice(cluster);
+        RunSlice(cluster);
+        (cluster[0].Removals.HasWork, cluster[0].Removals.IsDue).ShouldBe((true, false));
+
+        cluster.Pass(cluster[0].Replica.Window.PatienceMs + 100);
+        while (cluster[0].Removals.IsDue)
+            RunSlice(cluster);
+
+        client.Replies.ShouldBe("OK");
     }
 
     [Fact]
@@ -97,23 +120,29 @@ public sealed class SlicedFlushTests
         client.Lines("DBSIZE", "SELECT 0", "DBSIZE").ShouldBe("0 OK 0");
     }
 
-    private static BlockingCluster FilledCluster()
+    private static BlockingCluster FilledCluster(int keys = Keys)
     {
         var cluster = new BlockingCluster();
-        cluster.Nodes.Cluster.Turn(cluster[0].Replica, Fill);
+        cluster.Nodes.Cluster.Turn(cluster[0].Replica, replica => Fill(replica, database: 0, keys));
+        cluster.Nodes.Cluster.Turn(cluster[0].Replica, static replica => Fill(replica, database: 2, Keys));
         cluster.Settle();
         return cluster;
     }
 
-    private static void Fill(Replica replica)
+    private static void Fill(Replica replica) => Fill(replica, database: 0, Keys);
+
+    private static void Fill(Replica replica, int database, int keys)
     {
-        for (var i = 0; i < Keys; i++)
-            replica.Writes.Set(Encoding.ASCII.GetBytes($"k{i}"), "1"u8);
+        for (var i = 0; i < keys; i++)
+            replica.Writes.Set(new StorageKey(database, Encoding.ASCII.GetBytes($"k{i}")).ToArray(), "1"u8);
     }
+
+    private static void WriteSlice(BlockingCluster cluster) =>
+        cluster.Nodes.Cluster.Turn(cluster[0].Replica, _ => cluster[0].Removals.RunSlice());
 
     private static void RunSlice(BlockingCluster cluster)
     {
-        cluster.Nodes.Cluster.Turn(cluster[0].Replica, _ => cluster[0].Removals.RunSlice());
+        WriteSlice(cluster);
         cluster.Settle();
     }
 }

@@ -10,15 +10,15 @@ public sealed class TombstoneSliceTests
         var replica = nodes.Leader.Replica;
         var push = "RPUSH k" + string.Concat(Enumerable.Repeat(" x", 15_000));
         nodes.Lines(nodes.Leader, push, push, push, "LTRIM k 0 0");
-        for (var ticks = 0; !replica.HasTombstonesToCollect; ticks++)
+        for (var ticks = 0; !replica.HasSliceDue; ticks++)
         {
             ticks.ShouldBeLessThan(200);
             nodes.Cluster.Run(100);
         }
         List<long> left = [replica.Data.Tombstones];
-        while (replica.HasTombstonesToCollect)
+        while (replica.HasSliceDue)
         {
-            replica.CollectTombstones();
+            replica.RunSlice();
             left.Add(replica.Data.Tombstones);
         }
         // The tick's sweep collects a slice too. A slice ends with a page, and each page counts as a member.

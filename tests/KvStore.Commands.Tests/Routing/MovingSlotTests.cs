@@ -174,7 +174,7 @@ public sealed class MovingSlotTests : RoutingSpec
         Groups.Delays = static (_, _) => false;
         Groups.RunUntil(() => Groups.Cluster.IsAtRest);
         Client.Lines("DBSIZE").ShouldBe("0");
-        Groups.Hosts.ShouldAllBe(static host => host.Replica.Data.FlushVersion.Clock == 0);
+        Groups.Hosts.ShouldAllBe(static host => host.Replica.Data.Flushes.OfAll.Clock == 0);
     }
 
     [Fact]

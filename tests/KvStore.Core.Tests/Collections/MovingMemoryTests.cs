@@ -77,7 +77,7 @@ public sealed class MovingMemoryTests : IDisposable
         var persist = new EntryView(new VersionStamp(11, new(1)), EntryKind.Value, 0, []);
         _keyspace.Apply(new StorageKey(0, "k"u8).Expiry.ToArray(), persist, out _, out _);
 
-        _keyspace.RaiseFlushVersion(new(5, new(1))).ShouldBe(100);
+        _keyspace.Flush(new(new(5, new(1)))).ShouldBe(100);
 
         _keyspace.Missing.Now.ShouldBe(1);
     }

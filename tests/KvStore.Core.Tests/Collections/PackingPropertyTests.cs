@@ -218,7 +218,7 @@ public sealed class PackingPropertyTests
 
         private void Flush()
         {
-            _keyspace.RaiseFlushVersion(new(_clock += 2, new(1)));
+            _keyspace.Flush(new(new(_clock += 2, new(1))));
             _plain = new();
         }
 

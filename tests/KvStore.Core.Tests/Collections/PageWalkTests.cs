@@ -53,7 +53,7 @@ public sealed class PageWalkTests : IDisposable
     {
         _keyspace.Fill(KeyType.Set, Members);
         Walk(steps: 3);
-        _keyspace.RaiseFlushVersion(new(Members - 50, new(1)));
+        _keyspace.Flush(new(new(Members - 50, new(1))));
         Walk(int.MaxValue);
 
         Missed(Enumerable.Range(Members - 50, 50)).ShouldBeEmpty();

@@ -46,6 +46,7 @@ public sealed class LogItemTests
         new RoomsItem(1, [new("n", 2, 3, 4)]),
         new BoundariesItem([new(new(1), 2, BoundaryPhase.Recorded, new(3, 4), 5) { Witnesses = [new(6)] }]),
         new TruncationItem(new(1), new(2, 3), IsLast: true, [[4, 5]]),
+        new DatabaseFlushItem(new(2, new(3)), Database: 1_000),
     ];
 
     [Theory]
@@ -84,6 +85,7 @@ public sealed class LogItemTests
             "protocol 20");
         Convert.ToHexString(Encode(items[32])).ShouldBe(
             "260100000000000000020000000000000003000000000000000101000000020000000405", "protocol 20");
+        Convert.ToHexString(Encode(items[33])).ShouldBe("2702000000000000000300000000000000FFE803", "protocol 20");
     }
 
     [Theory]

@@ -1,7 +1,6 @@
 using FsCheck;
 using FsCheck.Fluent;
 using KvStore.Core.Storage;
-using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Tests.Storage;
 
@@ -58,7 +57,7 @@ public sealed class DigestTests : IDisposable
     {
         for (var i = 0; i < 1_000; i++)
             _keyspace.Put("k" + i, "v" + i, 1);
-        UInt128 all = ContentHash.DigestTerm([], new EntryView(_keyspace.FlushVersion, EntryKind.Deleted, 0, []));
+        UInt128 all = ContentHash.DigestTerm([], new EntryView(_keyspace.Flushes.OfAll, EntryKind.Deleted, 0, []));
         for (var partition = 0; partition < Keyspace.Partitions; partition++)
         {
             UInt128 sum = 0;
@@ -105,11 +104,11 @@ public sealed class DigestTests : IDisposable
     {
         for (var i = 0; i < 1_000; i++)
             _keyspace.Put("k" + i, "v", 1);
-        _keyspace.RaiseFlushVersion(new VersionStamp(2, new(1))).ShouldBe(1_000);
+        _keyspace.Flush(new(new(2, new(1)))).ShouldBe(1_000);
         _keyspace.KeptDigests().ShouldAllBe(static d => d == 0);
         using var other = new Keyspace(hashSeed: 43);
         other.Digest().ShouldNotBe(_keyspace.Digest());
-        other.RaiseFlushVersion(new VersionStamp(2, new(1)));
+        other.Flush(new(new(2, new(1))));
         other.Digest().ShouldBe(_keyspace.Digest());
     }
 
@@ -135,7 +134,7 @@ public sealed class DigestTests : IDisposable
                 break;
             default:
                 // Low ones, so that something stays above it, except for a flush.
-                keyspace.RaiseFlushVersion(new(step.Change == Change.FlushAll ? clock : clock / 10, new(1)));
+                keyspace.Flush(new(new(step.Change == Change.FlushAll ? clock : clock / 10, new(1))));
                 break;
         }
     }

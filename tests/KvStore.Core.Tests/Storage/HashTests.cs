@@ -139,7 +139,7 @@ public sealed class HashTests : IDisposable
             if (clock % 1_000 == 0)
                 CountsAreRight((long)clock);
         }
-        _keyspace.RaiseFlushVersion(new(30_000, new(1)));
+        _keyspace.Flush(new(new(30_000, new(1))));
         var collected = 0;
         _keyspace.Collect(0, int.MaxValue, ulong.MaxValue, long.MaxValue, ref collected).ShouldBe(0UL);
         _keyspace.Count.ShouldBe(0);

@@ -155,11 +155,11 @@ public sealed class KeyspaceTests : IDisposable
     {
         for (var i = 0; i < 1_000; i++)
             Put("k" + i, new string('v', i * 10), (ulong)i + 1);
-        _keyspace.RaiseFlushVersion(new VersionStamp(500, new(1))).ShouldBe(500);
+        _keyspace.Flush(new(new(500, new(1)))).ShouldBe(500);
         _keyspace.Live.ShouldBe(500);
         Put("k3", "again", 500).ShouldBe(ApplyOutcome.Superseded);
-        _keyspace.RaiseFlushVersion(new VersionStamp(400, new(1))).ShouldBe(0);
-        _keyspace.RaiseFlushVersion(new VersionStamp(2_000, new(1)));
+        _keyspace.Flush(new(new(400, new(1)))).ShouldBe(0);
+        _keyspace.Flush(new(new(2_000, new(1))));
         _keyspace.Count.ShouldBe(0);
         _keyspace.Memory.Used.ShouldBe(0);
     }

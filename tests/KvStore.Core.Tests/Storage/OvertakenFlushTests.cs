@@ -19,11 +19,11 @@ public sealed class OvertakenFlushTests
         var version = new VersionStamp((ulong)clock, new(1));
         using var early = new Keyspace(hashSeed: 1);
         using var late = new Keyspace(hashSeed: 2);
-        early.RaiseFlushVersion(version);
+        early.Flush(new(version));
         Write(early);
         Write(late);
         var before = late.Count;
-        late.RaiseFlushVersion(version).ShouldBe(before - early.Count);
+        late.Flush(new(version)).ShouldBe(before - early.Count);
         late.Digest().ShouldBe(early.Digest());
         late.DerivedDigests().ShouldBe(early.KeptDigests());
         (late.Live, late.CountsOf(0), late.CountsOf(1)).ShouldBe((early.Live, early.CountsOf(0), early.CountsOf(1)));
@@ -42,7 +42,7 @@ public sealed class OvertakenFlushTests
             string[] newer = [$"{{a}}{random.Next(keys)}", "{a}new"];
             foreach (var key in newer)
                 keyspace.Put(key, "new", clock: 3);
-            keyspace.RaiseFlushVersion(new VersionStamp(2, new(1)));
+            keyspace.Flush(new(new(2, new(1))));
             keyspace.Count.ShouldBe(newer.Length, $"{keys} keys");
         }
     }
@@ -61,7 +61,7 @@ public sealed class OvertakenFlushTests
             keyspace.Collect(cursor: 0, buckets: int.MaxValue, upToClock: 2, expiredByMs: 0, ref collected);
             keyspace.Reclaim(budget: seed % 30);
             keyspace.Put("{a}new", "new", clock: 4);
-            keyspace.RaiseFlushVersion(new VersionStamp(3, new(1)));
+            keyspace.Flush(new(new(3, new(1))));
             keyspace.Count.ShouldBe(1, $"seed {seed}");
         }
     }
@@ -73,7 +73,7 @@ public sealed class OvertakenFlushTests
         Write(keyspace);
         var (reserved, observer) = (keyspace.Memory.Reserved, new CountingObserver());
         keyspace.Changes.Subscribe(observer);
-        keyspace.RaiseFlushVersion(new VersionStamp(Writes - 100, new(1)));
+        keyspace.Flush(new(new(Writes - 100, new(1))));
         keyspace.Memory.Reserved.ShouldBeLessThan(reserved / 2);
         observer.Calls.ShouldBe(1);
         keyspace.Put("k", "v", Writes + 1);
@@ -87,7 +87,7 @@ public sealed class OvertakenFlushTests
         Write(keyspace);
         keyspace.Fill(KeyType.Hash, 200, firstClock: Writes + 1);
         var seen = keyspace.Open().Page(cursor: 0, count: 100, out var cursor).Texts();
-        keyspace.RaiseFlushVersion(new VersionStamp(Writes, new(1)));
+        keyspace.Flush(new(new(Writes, new(1))));
         while (cursor != 0)
             seen.AddRange(keyspace.Open().Page(cursor, count: 100, out cursor).Texts());
         seen.Distinct().Count().ShouldBe(200);

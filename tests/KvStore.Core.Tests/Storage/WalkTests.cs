@@ -118,14 +118,14 @@ public sealed class WalkTests : IDisposable
     public void A_cleared_keyspace_has_forgotten_its_flush_version_too()
     {
         _keyspace.Put("k", "old", 5);
-        _keyspace.RaiseFlushVersion(new VersionStamp(9, new(1)));
+        _keyspace.Flush(new(new(9, new(1))));
         _keyspace.Put("k", "v", 10);
         _keyspace.Clear();
         using var fresh = new Keyspace(hashSeed: 1);
         _keyspace.Digest().ShouldBe(fresh.Digest());
         _keyspace.Count.ShouldBe(0);
         _keyspace.Memory.Used.ShouldBe(0);
-        _keyspace.FlushVersion.ShouldBe(VersionStamp.None);
+        _keyspace.Flushes.OfAll.ShouldBe(VersionStamp.None);
         _keyspace.Put("k", "older", 1).ShouldBe(ApplyOutcome.Applied);
     }
 

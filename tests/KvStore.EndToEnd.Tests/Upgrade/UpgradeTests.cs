@@ -168,6 +168,22 @@ public sealed class UpgradeTests : FixtureSpec
     }
 
     [Fact]
+    public async Task A_folder_with_flushes_of_single_databases_has_their_versions_and_the_other_keys()
+    {
+        using var disk = new FileDisk(Path.Combine(await ExtractAsync("protocol20-flushdb"), "data", "n1"));
+        var id = FolderIdentity.Find(disk.Folder)!.Replica;
+        using var replica = new Replica(new() { Name = "n1", Durable = true }, new(1), hashSeed: 1, member: "", id);
+        using var recovery = new Recovery(disk, id);
+
+        recovery.Step(int.MaxValue, new ReplicaSink(replica)).ShouldBeTrue();
+
+        replica.Data.Flushes.Bounds.Select(static flush => flush.Database).ShouldBe([1, 2]);
+        replica.Data.Count.ShouldBe(2);
+        replica.Data.Live.TryGet("before"u8, out _).ShouldBeTrue();
+        replica.Data.Live.TryGet(new StorageKey(2, "after"u8).ToArray(), out _).ShouldBeTrue();
+    }
+
+    [Fact]
     public async Task A_folder_with_a_truncation_has_its_boundary_and_no_dropped_write()
     {
         using var disk = new FileDisk(Path.Combine(await ExtractAsync("protocol20-boundaries"), "data", "n1"));

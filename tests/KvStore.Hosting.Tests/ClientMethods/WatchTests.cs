@@ -35,6 +35,21 @@ public sealed class WatchTests
     }
 
     [Fact]
+    public async Task Only_a_flush_of_its_own_database_ends_a_cursor()
+    {
+        await using var cluster = await KvTestCluster.StartAsync(nodes: 1);
+        var kv = cluster.Client;
+        var cursor = await BeginAsync(kv);
+        await RunAsync(kv, "SET a:1 x");
+
+        await RunAsync(kv, "EVAL redis.call('SELECT',1)redis.call('FLUSHDB') 0");
+        KeysOf(await RunAsync(kv, $"KVWATCH a: {cursor} BLOCK 9000")).ShouldBe(["a:1"]);
+
+        await RunAsync(kv, "FLUSHDB");
+        (await ErrorAsync(kv, $"KVWATCH a: {cursor} BLOCK 9000")).ShouldStartWith("FLUSHED");
+    }
+
+    [Fact]
     [Trait("Category", "Slow")]
     public async Task A_cursor_resumes_at_a_survivor_and_is_refused_by_a_node_that_joined_later()
     {

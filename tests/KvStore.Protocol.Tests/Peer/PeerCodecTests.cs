@@ -1,6 +1,7 @@
 using KvStore.Core;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
+using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 using KvStore.Protocol.Peer;
 
@@ -36,10 +37,10 @@ public sealed class PeerCodecTests
             new(1),
             2,
             5,
-            new VersionStamp(6, new(7)),
+            Flushed(new VersionStamp(6, new(7))),
             Vector,
             Digests(256)) { Collected = Vector, CollectedClock = 9, Suspects = [0, 1280, 16383] },
-        new DigestReply(new(1), 2, DigestRequest.Root, default, VersionVector.Empty, Digests(64)),
+        new DigestReply(new(1), 2, DigestRequest.Root, FlushVersions.None, VersionVector.Empty, Digests(64)),
         new TransferRequest(new(1), 2, ulong.MaxValue, 63, Slots(3, 200)),
         new TransferRequest(new(1), 2, 3, 4, Slots(3)) { Step = TransferStep.News, Held = Vector },
         new TransferRequest(new(1), 2, 3, 4, Slots(3)) { Step = TransferStep.List, Seed = 5 },
@@ -50,7 +51,7 @@ public sealed class PeerCodecTests
             4,
             Slots(3)) { Step = TransferStep.Wanted, Seed = 5, Until = 6, Wanted = [7, ulong.MaxValue] },
         new DigestRequest(new(1), 2, 63) { Slots = Slots(0, 255) },
-        new DigestReply(new(1), 2, 5, default, VersionVector.Empty, Digests(2)) { Slots = Slots(0, 255) },
+        new DigestReply(new(1), 2, 5, FlushVersions.None, VersionVector.Empty, Digests(2)) { Slots = Slots(0, 255) },
         new TransferChunk(
             new(1),
             2,
@@ -59,7 +60,7 @@ public sealed class PeerCodecTests
             4,
             More: false,
             5,
-            default,
+            FlushVersions.None,
             Vector,
             2,
             new byte[2 * ListedEntry.MinBytes]) { Step = TransferStep.List },
@@ -72,7 +73,7 @@ public sealed class PeerCodecTests
             4,
             More: true,
             5,
-            new VersionStamp(6, new(7)),
+            Flushed(new VersionStamp(6, new(7))),
             Vector,
             3,
             Records(3)) { Collected = Vector, CollectedClock = 9, Registry = 77, Suspects = [5] },
@@ -123,6 +124,8 @@ public sealed class PeerCodecTests
         new LogSynced(new(7), new([new(new(8), new(9, Clock: 10))])),
         new EarlyMutations(new Mutations(new(7), 4, 1, new byte[] { 3, 1, 0, 0, 0, 0, 0, 0, 0 })),
         new CopyConfirmation(new(7), new(8), 9),
+        new DigestReply(new(1), 2, DigestRequest.Root, FlushedDatabases, Vector, Digests(64)) { Suspects = [5] },
+        new TransferChunk(new(1), 2, 3, 8, 4, More: true, 5, FlushedDatabases, Vector, 3, Records(3)),
         new MutationsPart(3, 9, new Mutations(new(7), 4, 1, new byte[] { 3, 1, 0, 0, 0, 0, 0, 0, 0 })),
         new StillBusy(new(1)),
         new DataSize(new(1), Bytes: 300_000_000, HasStopped: true),
@@ -305,7 +308,7 @@ public sealed class PeerCodecTests
             new ReplicaStatus(new(7), "", "", Ready: true, 0, VersionVector.Empty) { CollectedClock = ulong.MaxValue },
             new Prepare(new(1), 2, never),
             new Accept(new(1), 2, default, 3, Vector, new Mutations(new(7), 1, 1, buffer.AsMemory(0, length))),
-            new DigestReply(new(1), 2, DigestRequest.Root, never, VersionVector.Empty, Digests(64)),
+            new DigestReply(new(1), 2, DigestRequest.Root, Flushed(never), VersionVector.Empty, Digests(64)),
         ];
         foreach (var message in messages)
         {
@@ -377,4 +380,9 @@ public sealed class PeerCodecTests
                 .Write(bytes.AsSpan(at), new(7));
         return bytes[..at];
     }
+
+    private static FlushVersions FlushedDatabases =>
+        FlushVersions.From([new(new(6, new(7))), new(new(8, new(9)), Database: 0), new(new(10, new(7)), 1_000)]);
+
+    private static FlushVersions Flushed(VersionStamp version) => FlushVersions.From([new(version)]);
 }

@@ -70,6 +70,18 @@ public sealed class LevelTests : IDisposable
         Ask("n1", "one", $"FT.CURSOR READ i {first.Split(' ')[^1]}").ShouldContain("t y");
     }
 
+    [Theory]
+    [InlineData("leader")]
+    [InlineData("linearizable")]
+    public void A_flush_of_another_database_keeps_the_index_and_that_of_the_first_empties_it(string level)
+    {
+        Ask("n1", level, "SELECT 1", "SET k v", "FLUSHDB");
+        Ask("n3", level, Keys).ShouldBe("1 a");
+
+        Ask("n1", level, "FLUSHDB KEEPINDEXES");
+        Ask("n3", level, Keys).ShouldBe("0");
+    }
+
     [Fact]
     public void A_transaction_queries_the_index_that_it_creates()
     {

@@ -61,6 +61,31 @@ public sealed class OneCopyTests : IDisposable
     }
 
     [Theory]
+    [InlineData("INCR n", "LLEN jobs", true)]
+    [InlineData("INCR n", "GET absent", true)]
+    [InlineData("INCR n", "MGET absent n", false)]
+    [InlineData("INCR n", "DBSIZE", false)]
+    [InlineData("DEL n", "EXISTS n", false)]
+    [InlineData("LPOP jobs", "LLEN jobs", false)]
+    [InlineData("DEL jobs", "LLEN jobs", false)]
+    [InlineData("PEXPIRE n 50", "GET n", false)]
+    [InlineData("FLUSHDB", "GET n", false)]
+    [InlineData("FLUSHALL", "GET n", false)]
+    public void A_read_waits_only_if_a_write_without_a_copy_may_have_changed_its_keys(
+        string write, string read, bool isAnswered)
+    {
+        _stage.Ask(_leader, "SET copied 1");
+        Mute(_leader);
+        _stage.Send(_leader, write);
+        _stage.Run(seconds: 0.1);
+
+        var replies = _stage.Send(_leader, read);
+        _stage.Run(seconds: 0.3);
+
+        replies.Count.ShouldBe(isAnswered ? 1 : 0);
+    }
+
+    [Theory]
     [InlineData(0)]
     [InlineData(1)]
     public void A_dead_follower_delays_no_write_for_more_than_a_hedge(int dead)

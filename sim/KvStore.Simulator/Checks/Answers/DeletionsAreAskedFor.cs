@@ -113,9 +113,9 @@ internal sealed class DeletionsAreAskedFor(RunView view) : Invariant(view)
         var all = View.History.Operations;
         for (; _seen < all.Count; _seen++)
         {
-            // Only the subcommands of XGROUP are flagged as writes.
+            // Only the subcommands of XGROUP are flagged as writes, and no script is.
             if (StoreCommands.Table.Find(Encoding.ASCII.GetBytes(all[_seen].Command.ToUpperInvariant())) is { } spec
-                && (spec.Flags.HasFlag(CommandFlags.Write) || all[_seen].Command == "XGROUP"))
+                && (spec.Flags.HasFlag(CommandFlags.Write) || all[_seen].Command is "XGROUP" or "EVAL"))
                 _open[all[_seen].Machine].Add(all[_seen]);
         }
     }

@@ -208,7 +208,7 @@ internal sealed class ReturnsAreWhole(RunView view) : Invariant(view)
             IsOnly = replica.Returns.Held.All.Count == 1,
             Obstacle = held.Obstacle switch
             {
-                MergeObstacle.Flush when replica.Data.FlushVersion != default => "a return was set aside after a flush",
+                MergeObstacle.Flush when replica.Data.Flushes.OfAll != default => "a return was set aside after a flush",
                 MergeObstacle.OldProtocol when replica.Upgrades.Active < ProtocolVersion.LastingFaults =>
                     "a return was set aside during an upgrade",
                 MergeObstacle.UnknownCutoff => "a return was set aside for lack of a cutoff",
@@ -227,7 +227,8 @@ internal sealed class ReturnsAreWhole(RunView view) : Invariant(view)
         return open.Owed.Find(owed => owed.Kind == RecordKind.Deleted
             ? WritesOf(owed).Exists(old => Replaces(owed, old) && !IsDeadline(old) && Has(old, isCopy: false))
             : !IsRewritten(owed, replica.Status.Vector())
-                && !Has(owed, isCopy: true) && !MayHaveExpired(owed) && replica.Data.FlushVersion < owed.Version
+                && !Has(owed, isCopy: true) && !MayHaveExpired(owed)
+                && replica.Data.Flushes.Of(Encoding.Latin1.GetBytes(owed.Key)) < owed.Version
                 && !WritesOf(owed).Exists(later => Replaces(later, owed) && !IsOwnMerge(later)));
 
         bool IsOwnMerge(Written written) => written.IsMerged && View.Origins[written.Origin].Machine == machine;

@@ -92,7 +92,9 @@ internal sealed class LastCopiesStay(RunView view) : StrongInvariant(view)
     private bool IsInKeyspace(Replica replica, Commit commit)
     {
         var (written, group) = (commit.Written, View.Of(commit.Written));
-        var version = replica.Data.FlushVersion;
+        var flushes = replica.Data.Flushes;
+        var version =
+            written is { Kind: RecordKind.Flush, Flush.Database: { } only } ? flushes.Of(only) : flushes.OfAll;
         if (written.Kind != RecordKind.Flush)
         {
             if (!Dominance.Holds(group, replica, written.Key, written.Version))

@@ -27,7 +27,7 @@ internal sealed class ClientsSeeTheirWrites(RunView view) : Invariant(view)
 
     public override void OnAccepted(Written written)
     {
-        if (written.Kind == RecordKind.Flush && written.Version > _flushVersion)
+        if (written is { Kind: RecordKind.Flush, Flush.Database: null or 0 } && written.Version > _flushVersion)
             _flushVersion = written.Version;
     }
 

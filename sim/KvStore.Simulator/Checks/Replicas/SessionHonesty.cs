@@ -59,10 +59,10 @@ internal sealed class SessionHonesty(RunView view) : Invariant(view)
                 continue;
             seen.HeldBy.Add(machine);
             Checked();
-            if (replica.Data.FlushVersion < seen.FlushVersion)
+            if (!replica.Data.Flushes.Covers(seen.Flushes))
                 Object(
                     seen,
-                    $"{machine} has all of a session, it says, that has seen all deleted under {seen.FlushVersion}");
+                    $"{machine} has all of a session, it says, that has seen all deleted under {seen.Flushes}");
             foreach (var (name, version) in seen.Entries)
             {
                 if (!Dominance.Holds(View, replica, name, version))
@@ -78,7 +78,7 @@ internal sealed class SessionHonesty(RunView view) : Invariant(view)
         var list = new Listing([]);
         NodeInspection.KeyspaceOf(replica).Scan(0, int.MaxValue, Keyspace.Everything, ref list);
         _seen.Add(
-            new Seen([machine], View.Now, Carried(replica.Quorum.Session()), replica.Data.FlushVersion, list.Entries)
+            new Seen([machine], View.Now, Carried(replica.Quorum.Session()), replica.Data.Flushes, list.Entries)
             {
                 IsKept = ++_given % KeptToTheEnd == 0,
             });
@@ -94,7 +94,7 @@ internal sealed class SessionHonesty(RunView view) : Invariant(view)
         List<Machine> HeldBy,
         TimeSpan At,
         SessionToken Token,
-        VersionStamp FlushVersion,
+        FlushVersions Flushes,
         List<(string Name, VersionStamp Version)> Entries)
     {
         public bool IsKept { get; init; }

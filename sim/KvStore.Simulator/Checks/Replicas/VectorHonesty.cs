@@ -101,11 +101,11 @@ internal sealed class VectorHonesty(RunView view) : Invariant(view)
         Checked();
         if (covered.Kind != RecordKind.Receipt && !Holds(replica, covered))
             Fail(
-                $"{who} claims {covered.Origin:x} up to {replica.Status.Vector()[covered.Origin].Number}, and lacks {covered}; it holds {Describe(replica, covered.Key)}, its flush version is {replica.Data.FlushVersion}, collected up to {replica.Status.CollectedClock >> 16}");
+                $"{who} claims {covered.Origin:x} up to {replica.Status.Vector()[covered.Origin].Number}, and lacks {covered}; it holds {Describe(replica, covered.Key)}, its flushes are {replica.Data.Flushes}, collected up to {replica.Status.CollectedClock >> 16}");
     }
 
     private bool Holds(Replica replica, Written covered) => covered.Kind == RecordKind.Flush
-        ? covered.Version <= replica.Data.FlushVersion
+        ? replica.Data.Flushes.Covers(covered.Flush)
         : Dominance.Holds(View, replica, covered.Key, covered.Version);
 
     private string Describe(Replica replica, string key) =>

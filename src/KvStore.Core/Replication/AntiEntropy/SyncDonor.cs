@@ -53,7 +53,7 @@ internal sealed class SyncDonor(
             context.Identity.Incarnation,
             request.Transfer,
             request.Partition,
-            contents.Keyspace.FlushVersion,
+            contents.Keyspace.Flushes,
             origins.Vector(),
             Digests(request))
         {
@@ -229,7 +229,7 @@ internal sealed class SyncDonor(
                 _part++,
                 more,
                 next,
-                donor.Contents.Keyspace.FlushVersion,
+                donor.Contents.Keyspace.Flushes,
                 vector,
                 _count,
                 donor.TakeRecords(_length))

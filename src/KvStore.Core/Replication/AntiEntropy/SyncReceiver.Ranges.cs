@@ -1,6 +1,5 @@
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
-using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.AntiEntropy;
 
@@ -59,7 +58,7 @@ internal sealed partial class SyncReceiver
             return;
         range.Attempts = 0;
         session.Bound(reply.Vector);
-        MergeFlushVersion(session, reply.FlushVersion);
+        MergeFlushes(session, reply.Flushes);
         if (reply.Partition == DigestRequest.Root)
         {
             // The donor's vector covers the entries that it has lost, and equal digests would not show those.
@@ -160,7 +159,7 @@ internal sealed partial class SyncReceiver
         range.Attempts = 0;
         range.UntilMs = context.ElapsedMs + context.Settings.RequestTimeoutMs;
         session.Bound(chunk.Vector);
-        MergeFlushVersion(session, chunk.FlushVersion);
+        MergeFlushes(session, chunk.Flushes);
         if (chunk.Step == TransferStep.List)
             TakeList(session, range, chunk);
         else
@@ -244,7 +243,7 @@ internal sealed partial class SyncReceiver
 
     private bool IsWanted(int partition, in ListedEntry theirs)
     {
-        if (theirs.Version <= contents.Keyspace.FlushVersion)
+        if (theirs.Version <= contents.Keyspace.Flushes.OfAll)
             return false;
         if (theirs.Member.IsEmpty
             ? contents.Keyspace.TryFind(partition, theirs.Hash, out var mine)
@@ -257,16 +256,16 @@ internal sealed partial class SyncReceiver
         return false;
     }
 
-    private void MergeFlushVersion(SyncSession session, VersionStamp flushVersion)
+    private void MergeFlushes(SyncSession session, FlushVersions flushes)
     {
-        context.Clock.Observe(flushVersion.Clock);
+        context.Clock.Observe(flushes.Newest.Clock);
         truncation.OnAnswered(session.Donor);
-        if (session.FlushVersion < flushVersion)
-            session.FlushVersion = flushVersion;
-        if (flushVersion <= contents.Keyspace.FlushVersion)
-            return;
-        contents.RaiseFlushVersion(flushVersion);
-        context.Outbox.Persist(new FlushVersionItem(flushVersion));
+        foreach (var flush in flushes.Bounds)
+        {
+            session.Flushes = session.Flushes.With(flush);
+            if (contents.Flush(flush))
+                context.Outbox.Persist(FlushVersionItem.Of(flush));
+        }
     }
 
     private void MergeEntries(SyncSession session, SyncRange range, TransferChunk chunk, bool hasRoom)

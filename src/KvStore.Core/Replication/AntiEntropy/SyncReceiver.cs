@@ -124,7 +124,7 @@ internal sealed partial class SyncReceiver(
     public void InviteIfMore(SyncSession session)
     {
         if (session.Reason != SyncSessionReason.Invited
-            && (session.HasMore || session.FlushVersion < contents.Keyspace.FlushVersion))
+            && (session.HasMore || !session.Flushes.Covers(contents.Keyspace.Flushes)))
             context.Outbox.SendAtOnce(session.Donor, new RepairInvite(context.Identity.Incarnation));
     }
 

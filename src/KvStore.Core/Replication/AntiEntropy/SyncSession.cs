@@ -1,5 +1,4 @@
 using KvStore.Core.Storage;
-using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.AntiEntropy;
 
@@ -69,8 +68,8 @@ internal sealed class SyncSession(IncarnationId donor, ulong id, SyncSessionReas
     /// <summary>What is held when everything has been compared and merged.</summary>
     public VersionVector? Vector { get; private set; }
 
-    /// <summary>The greatest flush version that the donor has shown.</summary>
-    public VersionStamp FlushVersion { get; set; }
+    /// <summary>The flushes that the donor has shown.</summary>
+    public FlushVersions Flushes { get; set; } = FlushVersions.None;
 
     public ReadOnlyMemory<UInt128> Partitions { get; private set; }
 

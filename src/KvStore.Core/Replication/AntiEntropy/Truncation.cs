@@ -115,7 +115,7 @@ internal sealed class Truncation(ReplicaContext context, Peers peers, Contents c
     public void Apply(TruncationItem step)
     {
         if (DropsFlush(step))
-            Keyspace.ForgetFlush();
+            Keyspace.ForgetFlushes(version => step.Drops(version.Incarnation, version.Clock));
         foreach (var name in step.Names)
         {
             if (Keyspace.TryGet(name, out var entry) && step.Drops(entry.Version.Incarnation, entry.WrittenClock))
@@ -164,7 +164,7 @@ internal sealed class Truncation(ReplicaContext context, Peers peers, Contents c
     }
 
     private bool DropsFlush(TruncationItem step) =>
-        step.Drops(Keyspace.FlushVersion.Incarnation, Keyspace.FlushVersion.Clock);
+        Keyspace.Flushes.Bounds.Any(flush => step.Drops(flush.Version.Incarnation, flush.Version.Clock));
 
     private void AddIfDropped(ReadOnlySpan<byte> name, List<byte[]> names)
     {

@@ -48,7 +48,7 @@ public sealed class Copies : IChangeListener
     // A later write may depend on one that is missing, and a sync session brings a transaction entry by entry.
     private bool HasOnlyWholeTransactions =>
         !_stream.Origins.Others.Any(origin => IsIncomplete(origin.Key, origin.Value))
-        && (_data.FlushVersion.Clock <= _context.Watermark.Clock || _stream.HasAllBefore(_data.FlushVersion))
+        && _data.Flushes.Bounds.All(flush => HasAllBefore(flush.Version))
         && !_syncs.MayLackValues(_contents.Owned.Ranges);
 
     /// <summary>Reads the next page of a copy; null if it is refused.</summary>
@@ -76,7 +76,7 @@ public sealed class Copies : IChangeListener
         var entries = Walk(copy, walkedBytes);
         var state = !copy.HasWalked ? CopyState.Walking : copy.HasChanges ? CopyState.Draining : CopyState.Current;
         CopyCut? cut = state == CopyState.Current && HasOnlyWholeTransactions
-            ? new(_data.NowMs, _data.FlushVersion, _data.LongestPlainBytes, _contents.Keyspace.Pins, _contents.Owned)
+            ? new(_data.NowMs, _data.Flushes.OfAll, _data.LongestPlainBytes, _contents.Keyspace.Pins, _contents.Owned)
             : null;
         return new(copy.Ticket, entries, changes, state, cut);
     }
@@ -84,13 +84,15 @@ public sealed class Copies : IChangeListener
     /// <summary>Ends a copy, if it is open.</summary>
     public void Close(long ticket) => CloseWhere(copy => copy.Ticket == ticket);
 
-    // A flush is part of the cut instead.
+    // A flush of all databases is part of the cut instead.
     void IChangeListener.OnChange(in Change change)
     {
         if (change.Kind == ChangeKind.Discarded)
             CloseWhere(static _ => true);
         else if (change.Kind == ChangeKind.Written && !change.Entry.IsReadable)
             CloseWhere(static _ => true);
+        for (var i = 0; i < _open.Count && change.Database is not null; i++)
+            _open[i].Add(change.Flush);
         for (var i = 0; i < _open.Count && change.Kind == ChangeKind.Written; i++)
             _open[i].Add(change.Name, change.Entry);
     }
@@ -143,6 +145,9 @@ public sealed class Copies : IChangeListener
         : _contents.Keyspace.SuspectSlots.Count > 0 || copy.RottenEntries != _context.Counters.RottenEntries
             ? "TRYAGAIN memory corruption was detected on this node"
             : null;
+
+    private bool HasAllBefore(VersionStamp flush) =>
+        flush.Clock <= _context.Watermark.Clock || _stream.HasAllBefore(flush);
 
     // Nothing more of a closed origin exists on any replica.
     private bool IsIncomplete(IncarnationId origin, OriginProgress progress) =>

@@ -27,7 +27,6 @@ internal sealed class OpenCopy(Keyspace keyspace, MemoryAccount account, long ti
     private readonly long _maxQueuedBytes = Math.Min(MaxQueuedBytes, account.RoomBytes / QueuePartOfRoom);
     private RecordBuffer _changes = new();
     private RecordBuffer _entries = new();
-    private VersionStamp _flushVersion = keyspace.FlushVersion;
     private long _queuedBytes;
     private int _longestBlockBytes;
     private int _range;
@@ -53,14 +52,12 @@ internal sealed class OpenCopy(Keyspace keyspace, MemoryAccount account, long ti
     /// <summary>Queues a committed change, unless the walk has yet to reach its range.</summary>
     public void Add(ReadOnlySpan<byte> name, in EntryView entry)
     {
-        if (HasOverflowed || Slot.Of(name) / Keyspace.SlotsPerPartition > _range)
-            return;
-        _changes.Add(EntryRecord.Of(name, entry), IncarnationId.None);
-        if (_changes.Length >= BlockBytes)
-            Seal();
-        if (HasOverflowed)
-            _blocks.Clear();
+        if (Slot.Of(name) / Keyspace.SlotsPerPartition <= _range)
+            Queue(EntryRecord.Of(name, entry));
     }
+
+    /// <summary>Queues a committed flush.</summary>
+    public void Add(FlushBound flush) => Queue(EntryRecord.Of(flush));
 
     /// <summary>Removes about so many bytes of the oldest changes.</summary>
     public List<ReadOnlyMemory<byte>> TakeChanges(int maxBytes)
@@ -78,9 +75,6 @@ internal sealed class OpenCopy(Keyspace keyspace, MemoryAccount account, long ti
     /// <summary>Reads about so many bytes of the next entries, tombstones included.</summary>
     public ReadOnlyMemory<byte> Walk(int maxBytes, ExpiryBound collectable)
     {
-        // A flush moves the entries that survive it, perhaps behind the cursor.
-        if (_flushVersion != keyspace.FlushVersion)
-            (_flushVersion, _cursor) = (keyspace.FlushVersion, 0);
         var visitor = this;
         for (var step = 0; !HasWalked && step < MaxSteps && _entries.Length < maxBytes; step++)
         {
@@ -97,6 +91,17 @@ internal sealed class OpenCopy(Keyspace keyspace, MemoryAccount account, long ti
     {
         account.ChargeExport(entry.Length);
         _entries.Add(EntryRecord.Of(key, entry), IncarnationId.None);
+    }
+
+    private void Queue(in EntryRecord record)
+    {
+        if (HasOverflowed)
+            return;
+        _changes.Add(record, IncarnationId.None);
+        if (_changes.Length >= BlockBytes)
+            Seal();
+        if (HasOverflowed)
+            _blocks.Clear();
     }
 
     private void Seal()

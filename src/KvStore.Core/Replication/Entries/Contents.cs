@@ -95,7 +95,7 @@ internal sealed class Contents : IDisposable
     /// Without that, a replica that still has the tombstone would take the write for one that did not know of the
     /// deletion.
     /// </summary>
-    public VersionStamp Absent => _context.Watermark.Absent(Keyspace.FlushVersion);
+    public VersionStamp AbsentUpTo(ReadOnlySpan<byte> name) => _context.Watermark.Absent(Keyspace.Flushes.Of(name));
 
     /// <summary>
     /// Whether an entry is older than what was collected, for a key of which nothing is here: then it was deleted, and
@@ -129,11 +129,7 @@ internal sealed class Contents : IDisposable
         if (record.Kind == RecordKind.Receipt)
             return false;
         if (record.Kind == RecordKind.Flush)
-        {
-            var raised = record.Version > Keyspace.FlushVersion;
-            RaiseFlushVersion(record.Version);
-            return raised;
-        }
+            return Flush(record.Flush);
         if (record.Kind == RecordKind.Patch)
             return Patches.Apply(record, out previous);
         if (record.IsRun)
@@ -184,7 +180,7 @@ internal sealed class Contents : IDisposable
                 && replaced > newest)
                 newest = replaced;
         }
-        return OrAbsent(newest);
+        return OrAbsent(run.Prefix, newest);
     }
 
     /// <summary>Takes in what a client writes.</summary>
@@ -196,16 +192,16 @@ internal sealed class Contents : IDisposable
         ReadOnlySpan<byte> key, in EntryView entry, out VersionStamp replaced, out EntryView stored)
     {
         var outcome = Keyspace.Apply(key, entry, out replaced, out stored);
-        replaced = OrAbsent(replaced);
+        replaced = OrAbsent(key, replaced);
         return outcome;
     }
 
     /// <summary>
-    /// Raises a replaced version to <see cref="Absent"/>. A deletion that was forgotten here may still be known to the
-    /// others: of the key, of a member that it covers, or of the key of a member.
+    /// Raises a replaced version to <see cref="AbsentUpTo"/>. A deletion that was forgotten here may still be known to
+    /// the others: of the key, of a member that it covers, or of the key of a member.
     /// </summary>
-    public VersionStamp OrAbsent(VersionStamp replaced) =>
-        Absent is var absent && replaced < absent ? absent : replaced;
+    public VersionStamp OrAbsent(ReadOnlySpan<byte> name, VersionStamp replaced) =>
+        AbsentUpTo(name) is var absent && replaced < absent ? absent : replaced;
 
     /// <summary>Adopts the watermark under which an earlier process or a donor has collected.</summary>
     public void InheritWatermark(VersionVector collected, ulong clock)
@@ -215,13 +211,21 @@ internal sealed class Contents : IDisposable
         Keyspace.Collected.RaiseHorizon(RangeSet.All, clock);
     }
 
-    /// <summary>Frees a slice of the memory of deleted collections.</summary>
-    public void Reclaim() => Keyspace.Reclaim(MembersFreedPerTick);
-
-    public void RaiseFlushVersion(VersionStamp version)
+    /// <summary>Frees a slice of the memory of deleted collections, and counts the scrub's pause.</summary>
+    public void Tick()
     {
-        if (Keyspace.RaiseFlushVersion(version) > 0)
-            IsSnapshotVoid = true;
+        Keyspace.Reclaim(MembersFreedPerTick);
+        _scrubPause = Math.Max(_scrubPause - 1, 0);
+    }
+
+    /// <summary>Applies a flush. False if an earlier one has covered it.</summary>
+    public bool Flush(FlushBound flush)
+    {
+        if (Keyspace.Flushes.Covers(flush))
+            return false;
+        var dropped = Keyspace.Flush(flush);
+        IsSnapshotVoid |= dropped > 0 && flush.Database is null;
+        return true;
     }
 
     /// <summary>
@@ -230,15 +234,12 @@ internal sealed class Contents : IDisposable
     public bool IsStray(ReadOnlySpan<byte> key) => Keyspace.SuspectSlots.Count > 0 && !Keyspace.TryGet(key, out _);
 
     /// <summary>Checks in the background that the digests are of what is really there.</summary>
-    public void Scrub()
+    public void Scrub(TickShare share)
     {
         if (_scrubPause > 0)
-        {
-            _scrubPause--;
             return;
-        }
-        if (Keyspace.Scrub(ScrubBucketsPerTick))
-            _scrubPause = ScrubPauseTicks;
+        if (Keyspace.Scrub(share.Of(ScrubBucketsPerTick)))
+            _scrubPause = ScrubPauseTicks + 1;
         _context.Counters.DigestMismatches = Keyspace.Mismatches;
     }
 

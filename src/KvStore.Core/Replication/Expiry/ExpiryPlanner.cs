@@ -9,8 +9,6 @@ namespace KvStore.Core.Replication.Expiry;
 /// </summary>
 internal sealed class ExpiryPlanner(ReplicaContext context, Keyspace keyspace, KeyExpiry expiry)
 {
-    private ulong AbsentClock => context.Watermark.Absent(keyspace.FlushVersion).Clock;
-
     /// <summary>The rule that gives a live collection a deadline; 0 for none.</summary>
     /// <param name="key">The key.</param>
     /// <param name="deadlineMs">Unix milliseconds.</param>
@@ -25,7 +23,7 @@ internal sealed class ExpiryPlanner(ReplicaContext context, Keyspace keyspace, K
         if (old.IsOfCollection && !hasPassed && old.Governs(new(oldestClock, IncarnationId.None)))
             return old with { DeadlineMs = deadlineMs };
         // Whatever is this old and not here has been deleted or has expired.
-        var goneClock = Math.Max(AbsentClock, ownClock);
+        var goneClock = Math.Max(AbsentClockOf(key), ownClock);
         if (hasPassed)
         {
             if (old.Governs(new(oldestClock, IncarnationId.None)))
@@ -51,7 +49,7 @@ internal sealed class ExpiryPlanner(ReplicaContext context, Keyspace keyspace, K
         if (!old.IsOfCollection || old.DeadlineMs <= context.NowMs || expiry.Live.Exists(key))
             return null;
         // Without a sign that the members were removed, they may still be in flight from a third replica.
-        if (old.Version.Clock > AbsentClock && keyspace.NewestVersion(key).Clock < old.FromClock)
+        if (old.Version.Clock > AbsentClockOf(key) && keyspace.NewestVersion(key).Clock < old.FromClock)
             return null;
         var (lapsedClock, hasMissing) = keyspace.LapsedMembers(key);
         var fromClock = Math.Max(old.FromClock, Math.Max(lapsedClock, keyspace.ExpiryStateOf(key).OwnClock) + 1);
@@ -68,4 +66,6 @@ internal sealed class ExpiryPlanner(ReplicaContext context, Keyspace keyspace, K
         var clock = Math.Max(rule.Version.Clock, oldestClock != 0 ? oldestClock : ownClock);
         return deadlineMs != 0 && expiry.HasReported(deadlineMs, clock);
     }
+
+    private ulong AbsentClockOf(ReadOnlySpan<byte> key) => context.Watermark.Absent(keyspace.Flushes.Of(key)).Clock;
 }

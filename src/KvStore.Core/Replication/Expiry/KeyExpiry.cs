@@ -17,7 +17,7 @@ internal sealed class KeyExpiry(ReplicaContext context, Keyspace keyspace)
 {
     /// <summary>
     /// How many buckets one tick looks at for expired keys. Ten ticks a second make about 100,000 buckets a second, so
-    /// that a million keys are passed in ten seconds at well under a percent of a core.
+    /// that a million keys are passed in ten seconds at about a percent of a core.
     /// </summary>
     private const int BucketsPerTick = 10_000;
 
@@ -33,6 +33,7 @@ internal sealed class KeyExpiry(ReplicaContext context, Keyspace keyspace)
     // The same for the times that peers may have been told, whether or not anything was found expired.
     private readonly List<ExpiryBound> _reported = [];
     private ulong _cursor;
+    private bool _isResting;
     private ulong _earlyCursor;
     private ClockStepItem? _loggedStep;
 
@@ -83,11 +84,17 @@ internal sealed class KeyExpiry(ReplicaContext context, Keyspace keyspace)
         Note();
     }
 
+    /// <summary>Lets the walk begin again. It passes over a small keyspace only once for each tick.</summary>
+    public void Tick() => _isResting = false;
+
     /// <summary>Walks on over the keyspace, and makes tombstones of what has expired.</summary>
-    public void ExpireDue()
+    public void ExpireDue(TickShare share)
     {
+        if (_isResting)
+            return;
         var expired = 0;
-        _cursor = keyspace.Expire(_cursor, BucketsPerTick, context.NowMs, ref expired);
+        _cursor = keyspace.ExpireDue(_cursor, share.Of(BucketsPerTick), context.NowMs, ref expired);
+        _isResting = _cursor == 0;
         context.Counters.Expired += expired;
         if (expired > 0)
             Note();

@@ -119,7 +119,7 @@ internal sealed class RenewalHistory(ReplicaContext context, Keyspace keyspace, 
     private void NoteReceived(in EntryRecord record)
     {
         if (record.Kind < RecordKind.Flush && Describe(record.Key, record.Version) is { } note
-            && (record.Replaced <= note.Replaced || record.Replaced <= keyspace.FlushVersion
+            && (record.Replaced <= note.Replaced || record.Replaced <= keyspace.Flushes.Of(record.Key)
                 || record.Replaced.Incarnation == Watermark.CollectedOrigin))
             Add(note);
     }

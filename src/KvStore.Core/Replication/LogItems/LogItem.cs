@@ -1,5 +1,6 @@
 using KvStore.Core.Binary;
 using KvStore.Core.Log;
+using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.LogItems;
@@ -30,8 +31,23 @@ public sealed record EntriesItem(int Count, ReadOnlyMemory<byte> Records) : LogI
     }
 }
 
-/// <summary>The flush version is at least this.</summary>
-public sealed record FlushVersionItem(VersionStamp Version) : LogItem;
+/// <summary>The flush version of all databases is at least this.</summary>
+public record FlushVersionItem(VersionStamp Version) : LogItem
+{
+    /// <summary>The flush.</summary>
+    public virtual FlushBound Flush => new(Version);
+
+    /// <summary>The item of a flush.</summary>
+    public static FlushVersionItem Of(FlushBound flush) =>
+        flush.Database is { } only ? new DatabaseFlushItem(flush.Version, only) : new FlushVersionItem(flush.Version);
+}
+
+/// <summary>The flush version of one database is at least this. Since protocol 20.</summary>
+public sealed record DatabaseFlushItem(VersionStamp Version, int Database) : FlushVersionItem(Version)
+{
+    /// <inheritdoc/>
+    public override FlushBound Flush => new(Version, Database);
+}
 
 /// <summary>What is before this item dominates everything the vector covers: applied = max(applied, vector).</summary>
 public sealed record CoveredItem(VersionVector Vector) : LogItem;

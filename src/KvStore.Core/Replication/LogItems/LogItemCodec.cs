@@ -70,6 +70,8 @@ public static class LogItemCodec
             static (to, item) => BoundariesItem.WriteFields(to, item.Boundaries),
             static (ref from) => new(BoundariesItem.ReadFields(ref from))),
         new ByteFormat<LogItem, TruncationItem>(38, TruncationItem.WriteFields, TruncationItem.ReadFields),
+        new ByteFormat<LogItem, DatabaseFlushItem>(
+            39, Write, static (ref from) => new(from.Version(), from.Database())),
         new ByteFormat<LogItem, AcknowledgedItem>(26, Write, ReadAcknowledged),
         new ByteFormat<LogItem, ProtocolItem>(
             20, Write, static (ref from) => new(from.Byte(), from.UInt64(), from.Byte())));
@@ -147,6 +149,12 @@ public static class LogItemCodec
     {
         to.Int64(item.StepMs);
         to.Int64(item.UntilMs);
+    }
+
+    private static void Write(ByteWriter to, DatabaseFlushItem item)
+    {
+        to.Version(item.Version);
+        to.Database(item.Database);
     }
 
     private static void Write(ByteWriter to, FlushMarkerItem item)

@@ -1,3 +1,6 @@
+using KvStore.Core.Storage;
+using KvStore.Core.Versioning;
+
 namespace KvStore.Core.Replication.Metadata;
 
 // A flush drops the indexes, but the keys belong to one group and the indexes to all. If the flush of a forgotten
@@ -12,6 +15,9 @@ internal sealed class IndexDrops(ReplicaContext context)
 {
     /// <summary>Whether a majority may lack this replica's last flush. Written by <see cref="Returns"/>.</summary>
     public bool IsFlushRevocable { get; set; } = true;
+
+    /// <summary>The last flush that may have dropped indexes. They cover only database 0.</summary>
+    public static VersionStamp FlushOf(FlushVersions flushes) => flushes.Of(database: 0);
 
     /// <summary>A forgotten replica sends the drops that it keeps once it has registered again.</summary>
     public bool AreTakenFrom(IncarnationId sender, bool isCurrentElsewhere) =>

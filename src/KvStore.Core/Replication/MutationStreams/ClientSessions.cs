@@ -10,11 +10,11 @@ internal sealed class ClientSessions(
     /// <summary>What a client that has read here may have seen.</summary>
     public SessionToken Current()
     {
-        var flush = contents.Keyspace.FlushVersion;
+        var flushes = contents.Keyspace.Flushes;
         var seen = new List<SeenOrigin> { new(context.Identity.Incarnation, origins.Pending.Last, 0) };
         foreach (var (origin, progress) in origins.Others)
         {
-            var beyond = origins.ClockBeyond(origin, flush);
+            var beyond = origins.ClockBeyond(origin, flushes);
             // The watermark does not stand for the commit origin, whose clock stops between entries.
             var implied = origin == registrations.CommitOrigin ? 0 : context.Watermark.Collected[origin].Number;
             if (progress.Applied > implied || beyond > 0)

@@ -7,10 +7,10 @@ namespace KvStore.Core.Replication.MutationStreams;
 //    and with each tick. That peer gets a busy node's mutations directly, so their publications are combined.
 // 3. A peer confirms after it has written its log, or with fsync = always synced it, and the reply leaves.
 //
-// A reply waits for all mutations that its node has numbered so far. So a read waits too, if it could show such a
-// write. A request that a peer has forwarded does not wait, because that peer has the writes before its client gets the
-// reply. Requests from other groups do wait. Commands that show no data, such as PING and INFO, never wait, and neither
-// do messages and keyspace events.
+// A reply waits for all mutations that its node has numbered so far. So a read waits too, unless the versions of its
+// keys show that no such write has touched them. A request that a peer has forwarded does not wait, because that peer
+// has the writes before its client gets the reply. Requests from other groups do wait. Commands that show no data, such
+// as PING and INFO, never wait, and neither do messages and keyspace events.
 //
 // Under auto, commands at level one do not wait, and neither do those that kv.consistency.local keeps on their node.
 //
@@ -37,14 +37,15 @@ public sealed class CopyWait
     private IncarnationId _origin;
     private long _confirmed;
     private long _requested;
+    private ulong _requestedClock;
     private long _awaited;
     private ulong _registry;
     private IncarnationId[] _witnesses = [];
     private bool _isRequestDue;
     private bool _isOverdue;
 
-    // The oldest request that no peer has confirmed, with its running time and its elapsed time.
-    private (long Number, long SentMs, long AtMs)? _open;
+    // The oldest request that no peer has confirmed, with the replica's clock, running time and elapsed time then.
+    private (long Number, ulong Clock, long SentMs, long AtMs)? _open;
 
     // The peer that was quickest when all were last asked. While it stays quick, the others are spared the work.
     private IncarnationId _quickest;
@@ -88,6 +89,9 @@ public sealed class CopyWait
 
     /// <summary>True if a reply that is made now must wait.</summary>
     public bool MustWait => State == CopyState.On && Last > _confirmed;
+
+    /// <summary>A peer has confirmed all writes of this replica up to this clock.</summary>
+    public ulong ConfirmedClock { get; private set; }
 
     /// <summary>When the owner should call <see cref="Hedge"/>, in elapsed time; null if no peer is left out.</summary>
     public long? HedgeAtMs => _quickest == IncarnationId.None ? null : _open?.AtMs + Thrift.HedgeMs;
@@ -164,8 +168,8 @@ public sealed class CopyWait
     {
         if (!_isRequestDue)
             return;
-        (_isRequestDue, _requested) = (false, Last);
-        _open ??= (Last, NowMs, _context.ElapsedMs);
+        (_isRequestDue, _requested, _requestedClock) = (false, Last, _context.Clock.Last);
+        _open ??= (Last, _requestedClock, NowMs, _context.ElapsedMs);
         foreach (var peer in _peers.All)
         {
             var isLeftOut = _quickest != IncarnationId.None && peer.Replica != _quickest;
@@ -182,7 +186,8 @@ public sealed class CopyWait
         if (_open is not { } open || open.Number > _confirmed)
             return;
         _quickest = _context.ElapsedMs - open.AtMs < Thrift.HedgeMs ? peer.Replica : IncarnationId.None;
-        _open = _requested > _confirmed ? (_requested, NowMs, _context.ElapsedMs) : null;
+        ConfirmedClock = _requested > _confirmed ? open.Clock : _requestedClock;
+        _open = _requested > _confirmed ? (_requested, _requestedClock, NowMs, _context.ElapsedMs) : null;
         if (!_isOverdue)
             return;
         _isOverdue = false;
@@ -207,7 +212,10 @@ public sealed class CopyWait
     internal void Update()
     {
         if (_origin != _context.Identity.Incarnation)
+        {
             (_origin, _confirmed, _requested, _awaited, _open) = (_context.Identity.Incarnation, 0, 0, 0, null);
+            ConfirmedClock = 0;
+        }
         FollowRegistry();
         _isOverdue |= _context.Stage.IsServing && _witnesses.All(HasEnded);
         State = FindState();

@@ -1,3 +1,4 @@
+using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.MutationStreams;
@@ -15,9 +16,9 @@ internal sealed partial class MutationStream
     private ulong LoadedClock => context.Stage.Source?.Clock ?? context.Watermark.Clock;
 
     /// <summary>True if a sync session has brought a flush that no applied number stands for.</summary>
-    public bool HasFlushBeyond => contents.Keyspace.FlushVersion is var flush
-        && flush.Clock > context.Watermark.Clock && flush.Incarnation != context.Identity.Incarnation
-        && !(Origins.Find(flush.Incarnation)?.Mark.Clock >= flush.Clock);
+    public bool HasFlushBeyond =>
+        contents.Keyspace.Flushes.Newest.Clock > context.Watermark.Clock
+        && contents.Keyspace.Flushes.Bounds.Any(IsBeyond);
 
     /// <summary>Whether no mutation of a version's origin up to its clock can still arrive.</summary>
     public bool HasAllBefore(VersionStamp version) =>
@@ -363,5 +364,12 @@ internal sealed partial class MutationStream
     {
         context.Counters.Superseded++;
         context.Counters.BelowCollected++;
+    }
+
+    private bool IsBeyond(FlushBound flush)
+    {
+        var (clock, origin) = (flush.Version.Clock, flush.Version.Incarnation);
+        var isApplied = origin == context.Identity.Incarnation || Origins.Find(origin)?.Mark.Clock >= clock;
+        return clock > context.Watermark.Clock && !isApplied;
     }
 }

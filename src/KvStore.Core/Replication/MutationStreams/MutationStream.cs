@@ -100,7 +100,8 @@ internal sealed partial class MutationStream(
     /// </summary>
     public bool NeedsFlush =>
         Origins.Pending.Length > 0 || context.Outbox.HasUnwritten || _asks || _askedCommit > 0 || MayAcknowledge
-        || ForwardedWaits.HasAnswers || CopyWait.NeedsFlush || Confirmations.NeedsFlush || Syncs.NeedsFlush;
+        || ForwardedWaits.HasAnswers || CopyWait.NeedsFlush || Confirmations.NeedsFlush || Syncs.NeedsFlush
+        || Window.HasUnmarkedSlice;
 
     /// <summary>False while no log, peer or subscriber could read a mutation.</summary>
     public bool HasReaders =>
@@ -194,6 +195,7 @@ internal sealed partial class MutationStream(
     {
         context.Outbox.Flush();
         PublishPending();
+        _asks |= Window.MarkSlices(Origins.Pending.Last);
         CopyWait.Flush();
         Confirmations.Flush();
         Syncs.Flush();

@@ -1,5 +1,5 @@
 using KvStore.Core.Memory;
-using KvStore.Core.Versioning;
+using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.MutationStreams;
 
@@ -93,12 +93,15 @@ internal sealed class Origins(ReplicaContext context, Registrations registration
     /// The newest clock of an origin's writes that are here although neither its number nor the watermark covers them;
     /// 0 for none. They came after a gap or without their numbers, as a flush version may.
     /// </summary>
-    public ulong ClockBeyond(IncarnationId origin, VersionStamp flush)
+    public ulong ClockBeyond(IncarnationId origin, FlushVersions flushes)
     {
         var progress = _others[origin];
         var beyond = Math.Max(progress.SeenBeyond, progress.Beyond.Count > 0 ? progress.Beyond[^1].Clock : 0);
-        if (flush.Incarnation == origin && flush.Clock > progress.Clock)
-            beyond = Math.Max(beyond, flush.Clock);
+        foreach (var (flush, _) in flushes.Newest.Clock > progress.Clock ? flushes.Bounds : [])
+        {
+            if (flush.Incarnation == origin && flush.Clock > progress.Clock)
+                beyond = Math.Max(beyond, flush.Clock);
+        }
         return progress.IsClosed && beyond <= context.Watermark.Clock ? 0 : beyond;
     }
 

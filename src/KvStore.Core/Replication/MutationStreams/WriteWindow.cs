@@ -5,13 +5,17 @@ namespace KvStore.Core.Replication.MutationStreams;
 /// <summary>
 /// Flow control: bounds the bytes of this replica's mutations and commits that its healthy peers have not applied. As
 /// in TCP's BBR, the window follows the measured rate of delivery. The log and the indexes have fixed bounds. The owner
-/// holds its writers while any of them is behind.
+/// holds its writers while any of them is behind. Sliced work has a much smaller window, of two slices, because a read
+/// at a follower waits behind all that is in flight.
 /// </summary>
 /// <remarks>No safety rule depends on it. A peer that is not waited for catches up by backfill.</remarks>
 public sealed class WriteWindow
 {
     /// <summary>The largest window is this many of the smallest.</summary>
     private const int Range = 64;
+
+    /// <summary>The peers apply one slice while this replica writes the next.</summary>
+    private const int SlicesInFlight = 2;
 
     private readonly ReplicaContext _context;
     private readonly Peers _peers;
@@ -26,6 +30,8 @@ public sealed class WriteWindow
     private long _sentBytes;
     private long _markedBytes;
     private long? _fullAtMs;
+    private long _slices;
+    private long _markedSlices;
 
     internal WriteWindow(ReplicaContext context, Peers peers)
     {
@@ -56,6 +62,9 @@ public sealed class WriteWindow
     /// <summary>True while writers should wait.</summary>
     public bool IsFull => Credit.IsFull;
 
+    /// <summary>True while sliced work should wait for the peers to apply its earlier slices.</summary>
+    public bool HoldsSlices => _slices - _applied.Slices >= SlicesInFlight;
+
     /// <summary>For how long any credit waits for a healthy node that makes no progress.</summary>
     public long PatienceMs => _context.Times.PatienceMs;
 
@@ -70,9 +79,25 @@ public sealed class WriteWindow
 
     internal bool AwaitsThisNode => Log.IsFull || Indexes.IsFull;
 
+    /// <summary>True if a slice has ended since the last <see cref="MarkSlices"/>.</summary>
+    internal bool HasUnmarkedSlice => _slices != _markedSlices;
+
     /// <summary>True while a serving peer lacks mutations that were sent more than the patience ago.</summary>
     internal bool HasStraggler =>
         _peers.Serving().Any(peer => !_peers.IsForgotten(peer) && !HasReached(peer, _overdue));
+
+    /// <summary>Counts the writes so far as the end of a slice of a removal, an eviction or a slot move.</summary>
+    public void EndSlice() => _slices += _peers.HasMembers ? 1 : 0;
+
+    /// <summary>Marks the slices up to a number. Returns true if the peers should acknowledge it at once.</summary>
+    internal bool MarkSlices(long number)
+    {
+        if (!HasUnmarkedSlice)
+            return false;
+        _markedSlices = _slices;
+        AddMark(_context.Identity.Incarnation, number);
+        return _marks.Count > 0;
+    }
 
     /// <summary>Renews the reserve, and gives up on the peers that have been waited for long enough.</summary>
     internal void Tick()
@@ -92,9 +117,7 @@ public sealed class WriteWindow
         _fullAtMs = Credit.IsSpent ? _context.RunningMs : _fullAtMs;
         if (_sentBytes - _markedBytes < Math.Min(Credit.LimitBytes / 4, Credit.LeastBytes))
             return false;
-        _marks.Enqueue(new(message.Origin, message.Last, _markedBytes = _sentBytes, _applied.EndBytes, NowMs));
-        SendMarkers(_applied);
-        Advance();
+        AddMark(message.Origin, message.Last);
         return true;
     }
 
@@ -117,6 +140,7 @@ public sealed class WriteWindow
     {
         _marks.Clear();
         (_applied, _aging, _overdue, _sentBytes, _markedBytes) = (default, default, default, 0, 0);
+        (_slices, _markedSlices) = (0, 0);
         Credit.Report(0);
     }
 
@@ -124,6 +148,14 @@ public sealed class WriteWindow
 
     private BacklogCredit PartOf(string name, long limitBytes) =>
         new("writes", limitBytes) { PatienceMs = PatienceMs, Consumers = () => [name] };
+
+    private void AddMark(IncarnationId origin, long number)
+    {
+        _markedBytes = _sentBytes;
+        _marks.Enqueue(new(origin, number, _sentBytes, _applied.EndBytes, NowMs, _markedSlices));
+        SendMarkers(_applied);
+        Advance();
+    }
 
     private bool IsAwaited(Peer peer, Mark mark) => !HasReached(peer, mark) && _peers.IsLive(peer)
         && (peer.Health.State == HealthState.Healthy && HasReached(peer, _applied)
@@ -158,7 +190,8 @@ public sealed class WriteWindow
     /// <param name="EndBytes">All bytes up to there.</param>
     /// <param name="AppliedBytes">Those that the peers had applied when it was sent.</param>
     /// <param name="SentMs">The running time then.</param>
+    /// <param name="Slices">The slices up to there.</param>
     [StructLayout(LayoutKind.Auto)]
     private readonly record struct Mark(
-        IncarnationId Origin, long Number, long EndBytes, long AppliedBytes, long SentMs);
+        IncarnationId Origin, long Number, long EndBytes, long AppliedBytes, long SentMs, long Slices);
 }

@@ -39,11 +39,6 @@ public sealed class Status
     /// </summary>
     public bool IsComplete => _context.Stage.IsComplete;
 
-    /// <summary>
-    /// True if no other replica is registered, reachable or not, so none can have accepted a write that is not here.
-    /// </summary>
-    public bool IsOnlyReplica => _peers.Registrations.AgreedReports() is [];
-
     /// <summary>Why client writes are rejected, as of the last tick; null if they are accepted.</summary>
     public string? Refusal => _peers.Guard.Refusal;
 

@@ -103,6 +103,12 @@ public sealed class Persistence
     public bool IsSnapshotVoid => _contents.IsSnapshotVoid;
 
     /// <summary>
+    /// The flushes of single databases, to be read after the last chunk and stored after the claims. They make no
+    /// snapshot void, or a database that is flushed often would keep the others from ever being saved.
+    /// </summary>
+    public IEnumerable<LogItem> SnapshotFlushes => _snapshot.Flushes;
+
+    /// <summary>
     /// True while this replica or a peer has tombstones. Their collection depends on what every replica has synced, so
     /// the owner must sync now and then, whatever its policy.
     /// </summary>

@@ -36,7 +36,7 @@ internal sealed class ReplicaRecovery(
                 break;
             case FlushVersionItem flush:
                 context.Clock.Observe(flush.Version.Clock);
-                contents.Keyspace.RaiseFlushVersion(flush.Version);
+                contents.Keyspace.Flush(flush.Flush);
                 break;
             case ClockReservationItem reservation:
                 context.Clock.Observe(reservation.Clock);

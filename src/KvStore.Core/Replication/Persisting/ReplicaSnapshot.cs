@@ -38,6 +38,10 @@ internal sealed class ReplicaSnapshot(
     private long _number;
     private IEnumerator<LogItem>? _coldReturns;
 
+    /// <inheritdoc cref="Persistence.SnapshotFlushes"/>
+    public IEnumerable<LogItem> Flushes =>
+        contents.Keyspace.Flushes.Bounds.Where(static f => f.Database is not null).Select(FlushVersionItem.Of);
+
     private KeptValues Kept => contents.Keyspace.Kept;
 
     /// <inheritdoc cref="Persistence.BeginSnapshot"/>
@@ -53,7 +57,7 @@ internal sealed class ReplicaSnapshot(
         var origins = stream.Origins;
         var claims = new List<LogItem>
         {
-            new FlushVersionItem(contents.Keyspace.FlushVersion),
+            new FlushVersionItem(contents.Keyspace.Flushes.OfAll),
             new CoveredItem(origins.Vector()),
             new ClockReservationItem(context.Reservation.Greatest),
             new CollectedItem(context.Watermark.Collected, context.Watermark.Clock),

@@ -48,7 +48,7 @@ internal sealed class MergePrecedence(ReplicaContext context, Contents contents,
 
     private bool IsStringSuperseded(ReadOnlySpan<byte> key, VersionStamp held)
     {
-        if (Keyspace.FlushVersion > held || HasLaterEntry(key, held))
+        if (Keyspace.Flushes.Of(key) > held || HasLaterEntry(key, held))
             return true;
         // Only live members count: later removals from a collection do not undo the string that has replaced it.
         return MembersOf(key, member => IsLater(member, held)).Count > 0;

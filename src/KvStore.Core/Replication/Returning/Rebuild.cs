@@ -46,7 +46,7 @@ internal sealed class Rebuild(
 
     public long Entries => contents.Keyspace.Count;
 
-    private bool HasEntries => Entries > 0 || contents.Keyspace.FlushVersion != default;
+    private bool HasEntries => Entries > 0 || !contents.Keyspace.Flushes.Bounds.IsEmpty;
 
     /// <summary>The first step: it stops serving, and takes a new replica id and incarnation.</summary>
     /// <param name="isRestOnPeers">True if the majority has all but the writes that this replica holds.</param>
@@ -60,7 +60,7 @@ internal sealed class Rebuild(
         if (context.Stage.Truncation is { } unfinished)
             stream.Definitions.RevokeIndexChanges(unfinished.End.Clock, donor: null);
         // Without held writes, nothing tells whether the peers have the flush. If so, they have its drops too.
-        if (!isRestOnPeers && contents.Keyspace.FlushVersion != default)
+        if (!isRestOnPeers && IndexDrops.FlushOf(contents.Keyspace.Flushes) != default)
             definitions.RevokeIndexDrops();
         context.Stage.Rebuild();
         if (setsAside)

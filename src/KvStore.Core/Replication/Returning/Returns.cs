@@ -1,4 +1,4 @@
-using KvStore.Core.Versioning;
+using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.Returning;
 
@@ -52,7 +52,7 @@ public sealed class Returns
     public HeldReturn? UnsavedReturn => Held.Unsaved;
 
     /// <summary>The version of the last FLUSHALL that the majority may lack. It is never repeated.</summary>
-    public VersionStamp UnreplicatedFlush => _holder.UnreplicatedFlush;
+    public FlushBound UnreplicatedFlush => _holder.UnreplicatedFlush;
 
     /// <summary>The last failed read of the running return, which waits until it succeeds; null for none.</summary>
     public string? ReadFailure => _pacer.Failure ?? Held.CopyFailure;
@@ -92,7 +92,8 @@ public sealed class Returns
             Abandon(MergeObstacle.Memory);
         var loggedBytes = Held.Unmerged is { Pages.IsCold: true } cold ? cold.Bytes : 0;
         _contents.LoadLimit.UnmergedBytes = Math.Max(0, loggedBytes - _pacer.MergedBytes);
-        _drops.IsFlushRevocable = _context.Stage.IsRecovering || _majority.MayLack(_contents.Keyspace.FlushVersion);
+        _drops.IsFlushRevocable =
+            _context.Stage.IsRecovering || _majority.MayLack(IndexDrops.FlushOf(_contents.Keyspace.Flushes));
         if (_context.Stage.IsServing && _contents.RenewalHistory.Notes.Count > 0)
             _contents.RenewalHistory.DropReplicated(_majority.ReplicatedClock);
     }

@@ -1,5 +1,5 @@
+using KvStore.Core.Storage;
 using KvStore.Core.Storage.Cold;
-using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Returning;
 
@@ -16,7 +16,7 @@ internal sealed class WriteHolder(
     ReturnMajority majority)
 {
     /// <inheritdoc cref="Returns.UnreplicatedFlush"/>
-    public VersionStamp UnreplicatedFlush { get; private set; }
+    public FlushBound UnreplicatedFlush { get; private set; }
 
     /// <summary>
     /// True while a return must not write. It writes as much as a client could, so it too must leave room on the disk
@@ -112,13 +112,13 @@ internal sealed class WriteHolder(
     {
         var unreplicated = Unreplicated(cutoffs);
         var writes = unreplicated.Find();
-        var isFlushed = cutoffs.IsUnseen(contents.Keyspace.FlushVersion);
-        if (isFlushed)
-        {
-            UnreplicatedFlush = contents.Keyspace.FlushVersion;
+        var unseen = contents.Keyspace.Flushes.Without(version => !cutoffs.IsUnseen(version));
+        if (unseen.Bounds is [var flush, ..])
+            UnreplicatedFlush = flush;
+        if (IndexDrops.FlushOf(unseen) != default)
             stream.Definitions.RevokeIndexDrops();
-        }
-        var obstacle = FindObstacle(isFlushed, unreplicated.AreExact);
+        // The flush of one database must not keep the writes to the others from merging.
+        var obstacle = FindObstacle(isFlushed: unseen.OfAll != default, unreplicated.AreExact);
         var id = context.Identity.ReplicaId;
         var item = new ReturnItem(id, Pages: 0, cutoffs.Seen, cutoffs.Own, ReturnPhase.Loading, obstacle);
         returns.Hold(item, writes, unreplicated.OutlineBytes);

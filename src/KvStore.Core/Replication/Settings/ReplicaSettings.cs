@@ -41,7 +41,7 @@ public sealed record ReplicaSettings
     /// </summary>
     public int LeastRunMembers { get; init; } = 129;
 
-    /// <summary>A larger trim of a list or stream is written in slices, of a few tens of milliseconds each.</summary>
+    /// <summary>A larger trim of a list or stream is written in slices. This one takes some 20 ms.</summary>
     public int TrimSliceMembers { get; init; } = 100_000;
 
     /// <summary>

@@ -18,7 +18,7 @@ internal sealed class SlotDropper(SlotMove move, long epoch, MoveParts parts) : 
     private readonly RangeWalk _walk = new(parts.Contents.Keyspace, move.Region, Keyspace.Everything);
     private VersionVector? _dropped;
 
-    public override bool HasWork => IsDeleting && parts.MayWrite;
+    public override bool HasWork => IsDeleting && parts.MayWrite && !parts.Stream.Window.HoldsSlices;
 
     private bool IsDeleting => Report.Stage == MoveStage.Working && !_walk.IsOver;
 
@@ -43,6 +43,7 @@ internal sealed class SlotDropper(SlotMove move, long epoch, MoveParts parts) : 
             entries += parts.Contents.Keyspace.CountMembers(key).Live;
             keys += parts.Writes.DropCopy(key) ? 1 : 0;
         }
+        parts.Stream.Window.EndSlice();
         Report = Report with { Keys = keys };
         if (_walk.IsOver)
             _dropped = parts.Causality.Position();

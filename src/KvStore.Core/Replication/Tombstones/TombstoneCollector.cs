@@ -74,6 +74,7 @@ internal sealed class TombstoneCollector(
 
     private ulong _walkClock;
     private ulong _walkCursor;
+    private bool _isWalking;
     private long _nextWatermarkMs;
     private long _nextPassMs;
     private long _nextWalkMs;
@@ -91,8 +92,8 @@ internal sealed class TombstoneCollector(
         ? (PressingIntervalMs, PressingBucketsPerTick)
         : (UsualIntervalMs, BucketsPerTick);
 
-    /// <summary>Computes the watermark again if that is due, and continues the walk over the keyspace.</summary>
-    public void Collect(ExpiryBound limit)
+    /// <summary>Computes the watermark again and begins a walk, if those are due.</summary>
+    public void Tick()
     {
         contents.Keyspace.Collected.Tick(context.ElapsedMs);
         if (!context.Stage.IsServing)
@@ -108,15 +109,21 @@ internal sealed class TombstoneCollector(
             _nextWatermarkMs = context.ElapsedMs + Pace.IntervalMs;
             ComputeWatermark();
         }
-        var isWalkDue = RaiseWalkClock();
-        var collected = CollectMembers(MembersPerTick);
-        if (isWalkDue || _walkCursor != 0)
-        {
-            Collectable = contents.Expiry.Final.Collectable;
-            var (timeMs, clock) = Collectable.Within(limit);
-            _walkCursor = contents.Keyspace.Collect(
-                _walkCursor, Pace.BucketsPerTick, _walkClock, timeMs, ref collected, clock);
-        }
+        _isWalking |= RaiseWalkClock();
+        context.Counters.Collected += CollectMembers(MembersPerTick);
+    }
+
+    /// <summary>Continues the walk over the keyspace.</summary>
+    public void Walk(TickShare share, ExpiryBound limit)
+    {
+        if (!_isWalking || share.Slices == 0 || !context.Stage.IsServing || contents.Tombstones == 0)
+            return;
+        Collectable = contents.Expiry.Final.Collectable;
+        var (timeMs, clock) = Collectable.Within(limit);
+        var collected = 0;
+        _walkCursor = contents.Keyspace.Collect(
+            _walkCursor, share.Of(Pace.BucketsPerTick), _walkClock, timeMs, ref collected, clock);
+        _isWalking = _walkCursor != 0;
         context.Counters.Collected += collected;
     }
 
@@ -151,7 +158,7 @@ internal sealed class TombstoneCollector(
     }
 
     /// <summary>The keyspace is empty: the walk begins anew.</summary>
-    public void Clear() => (_walkCursor, _walkClock, Collectable) = (0, 0, default);
+    public void Clear() => (_walkCursor, _walkClock, _isWalking, Collectable) = (0, 0, false, default);
 
     // Session tokens name what a closed origin may have left beyond a gap, until the watermark covers it.
     private void PassClosedOrigins()
@@ -159,7 +166,7 @@ internal sealed class TombstoneCollector(
         if (context.ElapsedMs < _nextPassMs)
             return;
         _nextPassMs = context.ElapsedMs + UsualIntervalMs;
-        if (origins.Others.Any(o => o.Value.IsClosed && origins.ClockBeyond(o.Key, contents.Keyspace.FlushVersion) > 0))
+        if (origins.Others.Any(o => o.Value.IsClosed && origins.ClockBeyond(o.Key, contents.Keyspace.Flushes) > 0))
             ComputeWatermark();
     }
 

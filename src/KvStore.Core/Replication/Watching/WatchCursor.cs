@@ -18,7 +18,7 @@ public readonly record struct MutationRange(IncarnationId Origin, long First, lo
 /// </summary>
 /// <param name="Reported">The keys of these mutations have been reported.</param>
 /// <param name="Seen">The writes that the reports may have shown.</param>
-/// <param name="FlushClock">The clock of the last flush before the watch began.</param>
+/// <param name="FlushClock">The clock of the last flush of its database before the watch began.</param>
 public sealed record WatchCursor(VersionVector Reported, SessionToken Seen, ulong FlushClock)
 {
     private const byte Format = 1;

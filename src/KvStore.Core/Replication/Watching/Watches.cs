@@ -82,8 +82,8 @@ public sealed class Watches
     }
 
     /// <summary>A cursor that follows the log from its end, which has all of the mark.</summary>
-    public WatchCursor Begin(WatchMark mark, LogPosition end, bool lists) =>
-        new(mark.IsWhole ? mark.Applied : VersionVector.Empty, Seen(), _contents.Keyspace.FlushVersion.Clock)
+    public WatchCursor Begin(WatchMark mark, LogPosition end, int database, bool lists) =>
+        new(mark.IsWhole ? mark.Applied : VersionVector.Empty, Seen(), _contents.Keyspace.Flushes.Of(database).Clock)
         {
             Node = _context.Identity.Incarnation,
             Next = end,

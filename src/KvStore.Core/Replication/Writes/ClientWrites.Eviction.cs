@@ -52,7 +52,8 @@ public sealed partial class ClientWrites
     public bool IsMakingRoom { get; private set; }
 
     /// <summary>True while that later call is not worth making yet.</summary>
-    public bool IsEvictionPaused => IsMakingRoom && (_context.ElapsedMs < _retryAtMs || AwaitsIndexes);
+    public bool IsEvictionPaused =>
+        IsMakingRoom && (_context.ElapsedMs < _retryAtMs || AwaitsIndexes || _stream.Window.HoldsSlices);
 
     /// <summary>True only if <see cref="MakeRoom"/> would succeed and have nothing to do.</summary>
     public bool HasRoom => !Scope.IsOpen && !IsMakingRoom && !_mustAsk
@@ -183,7 +184,14 @@ public sealed partial class ClientWrites
             if (IsWithin(limit))
                 return true;
         }
+        return EndSlice();
+    }
+
+    // There is no room yet, and the writers wait for the next slice.
+    private bool EndSlice()
+    {
         IsMakingRoom = true;
+        _stream.Window.EndSlice();
         return false;
     }
 
@@ -237,9 +245,8 @@ public sealed partial class ClientWrites
         _level.Update(WrittenBytes);
         for (; Disk.DataBytes > _level.Bytes; _missedForDiskSinceMs = null)
         {
-            IsMakingRoom = evicted >= EvictionsPerSlice;
-            if (IsMakingRoom)
-                return false;
+            if (evicted >= EvictionsPerSlice)
+                return EndSlice();
             if (TryEvictOne(order, mustFree: false, ref evicted))
                 continue;
             if (_contents.Keyspace.MayHaveEvictable(_contents.Owned, policy.IsVolatile()))

@@ -10,12 +10,18 @@ public sealed partial class ClientWrites
     /// <summary>So many single deletions take a few milliseconds.</summary>
     public const int SinglesPerSlice = 2_000;
 
+    /// <summary>A run of so many deletions takes about a millisecond.</summary>
+    private const int RunMembersPerSlice = 4_000;
+
     // Runs are long, because each further one writes the pages of a hashed set again.
     private const int RunsPerLogItem = 4;
 
-    /// <summary>The most members that a trim should delete before other clients are served.</summary>
-    public int MembersPerSlice =>
+    /// <summary>The most members that a trim may delete in one step. A larger one runs in slices.</summary>
+    public int MembersTrimmedAtOnce =>
         WritesRuns(_context.Settings.TrimSliceMembers) ? _context.Settings.TrimSliceMembers : SinglesPerSlice;
+
+    /// <summary>The members in each of those slices.</summary>
+    public int MembersPerSlice => Math.Min(MembersTrimmedAtOnce, RunMembersPerSlice);
 
     /// <summary>Whether a batch of so many members would be written in runs.</summary>
     public bool WritesRuns(int members) =>

@@ -211,9 +211,22 @@ public sealed partial class ClientWrites
     public void FlushAll()
     {
         EndMessageBeforeFlush();
-        var version = NextStamp();
-        _contents.RaiseFlushVersion(version);
-        Queue(new EntryRecord(RecordKind.Flush, version, VersionStamp.None, 0, [], []));
+        var flush = new FlushBound(NextStamp());
+        _contents.Flush(flush);
+        Queue(EntryRecord.Of(flush));
+    }
+
+    /// <summary>The same for one database. False if its keys must be deleted one by one instead.</summary>
+    public bool TryFlush(int database)
+    {
+        if (!_context.Has(Capability.DatabaseFlushes))
+            return false;
+        EndMessageBeforeFlush();
+        var flush = new FlushBound(NextStamp(), database);
+        if (!_contents.Keyspace.TryFlush(flush))
+            return false;
+        Queue(EntryRecord.Of(flush));
+        return true;
     }
 
     /// <summary>An undo cuts the log between messages, and should keep the writes that came just before.</summary>

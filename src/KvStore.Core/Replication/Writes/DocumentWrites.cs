@@ -59,7 +59,7 @@ public sealed class DocumentWrites
         var version = _writes.NextStamp();
         var ownMs = Keyspace.RuleOf(name) is { IsOfCollection: true } rule && rule.Governs(version) ? 0 : expiresAtMs;
         _contents.Patches.TryApply(name, version, ownMs, patch);
-        var replaced = patch.Base > _contents.Absent ? patch.Base : _contents.Absent;
+        var replaced = _contents.OrAbsent(name, patch.Base);
         _writes.Publish(name, new(version, (EntryKind)RecordKind.Patch, ownMs, encoded), replaced);
     }
 

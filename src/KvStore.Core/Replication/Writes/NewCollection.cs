@@ -55,7 +55,7 @@ public sealed class NewCollection : IDisposable
         if (key.Key.Length > MaxKeyBytes || !_contents.Keyspace.MayAddWhole(key.In(ref _owner)))
             return false;
         _prefixLength = new StorageKey(key.Database, key.Key, type).In(ref _name).Length;
-        _replaced = _contents.Absent;
+        _replaced = _contents.AbsentUpTo(_name.AsSpan(0, _prefixLength));
         _members.Begin(type);
         return true;
     }

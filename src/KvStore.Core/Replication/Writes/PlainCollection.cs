@@ -61,6 +61,6 @@ public sealed class PlainCollection
             _writes.ReserveEvictionClock(expiresAtMs: 0);
         var entry = new EntryView(_writes.NextStamp(), kind, 0, value);
         ClientWrites.ThrowUnlessApplied(_cursor.Apply(entry, out var replaced, out var stored), entry.Version);
-        _writes.Publish(_cursor.Name, stored, _contents.OrAbsent(replaced));
+        _writes.Publish(_cursor.Name, stored, _contents.OrAbsent(_cursor.Name, replaced));
     }
 }

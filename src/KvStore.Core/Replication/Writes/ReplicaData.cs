@@ -100,11 +100,15 @@ public sealed class ReplicaData
     /// <summary>The same with the cold values: about the size of a snapshot.</summary>
     public long StoredBytes => MemoryBytes + _contents.Keyspace.ColdBytes;
 
-    /// <summary>Every entry at or below this version is absent.</summary>
-    public VersionStamp FlushVersion => _contents.Keyspace.FlushVersion;
+    /// <inheritdoc cref="Keyspace.Flushes"/>
+    public FlushVersions Flushes => _contents.Keyspace.Flushes;
+
+    /// <summary>True only if nothing under a storage key has changed since a clock, or has expired.</summary>
+    public bool IsUnchangedSince(ReadOnlySpan<byte> key, ulong clock) =>
+        _contents.BackdatedClock <= clock && _contents.Keyspace.IsSettled(key, clock, NowMs);
 
     /// <summary>The clock of the latest write or flush here. Every later write of this replica is above it.</summary>
-    public ulong NewestClock => Math.Max(_contents.Keyspace.Newest.Clock, FlushVersion.Clock);
+    public ulong NewestClock => Math.Max(_contents.Keyspace.Newest.Clock, Flushes.Newest.Clock);
 
     /// <summary>
     /// The clock from which a restore counts writes. Every later write of this replica is above it. It covers the

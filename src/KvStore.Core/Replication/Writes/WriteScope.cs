@@ -241,8 +241,12 @@ public sealed class WriteScope
                         continue;
                     record = EntryRecord.Of(record.Key, whole);
                 }
-                var kind = record.Kind == RecordKind.Flush ? ChangeKind.Flushed : ChangeKind.Written;
-                _changes.ReportCommitted(new(kind, record.Key, record.Entry));
+                if (record.Kind == RecordKind.Flush)
+                {
+                    _changes.ReportCommitted(Change.Of(record.Flush));
+                    continue;
+                }
+                _changes.ReportCommitted(new(ChangeKind.Written, record.Key, record.Entry));
                 // The transaction may have found its own value expired.
                 if (record.ExpiresAtMs != 0 && _contents.Keyspace.TryGet(record.Key, out var entry)
                     && entry.IsLapsed && entry.Version == record.Version)

@@ -58,7 +58,7 @@ internal static unsafe class DocumentPage
     private static void Recount(Partition partition, EntryPlace place, in EntryView entry)
     {
         ref var sums = ref place.Set->Sums;
-        partition.NoteClock(place.Hash, entry.Version.Clock);
+        partition.NoteWrite(place.Hash, entry);
         partition.TallyKey(place.Key, -1);
         partition.Counts.AddMembers(sums.Tally, arePaged: true, -1);
         sums.Tally = default;

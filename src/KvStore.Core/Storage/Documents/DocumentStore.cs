@@ -50,7 +50,8 @@ internal sealed unsafe class DocumentStore(Keyspace keyspace)
     {
         var place = keyspace.Find(name, out var partition);
         var version = place.Exists ? place.Version(partition.Codec) : place.OwnVersion(partition.Codec);
-        return version > keyspace.FlushVersion ? version : keyspace.FlushVersion;
+        var flushed = keyspace.Flushes.Of(name);
+        return version > flushed ? version : flushed;
     }
 
     /// <summary>Applies a patch under a newer version. False if the keyspace lacks its base.</summary>

@@ -85,6 +85,9 @@ internal sealed unsafe class PageTable(Arena arena)
         (_first, _end, Count) = (0, 0, 0);
     }
 
+    /// <summary>Uses no id of another table, over which a walk may be running. This one must be empty.</summary>
+    public void Succeed(PageTable other) => (_lowest, _highest) = (other._lowest, other._highest);
+
     private int IndexOf(ulong id)
     {
         var (low, high) = (_first, _end);

@@ -27,7 +27,7 @@ namespace KvStore.Core.Storage.Sweeps;
 // * For a collection, it has two bounds that leave out the members of an earlier, expired collection.
 // * A replica clears the deadline when it removes a collection's last member, or finds the collection empty when it
 //   adds one.
-// * DEL, HDEL and FLUSHDB also write a tombstone over what has expired, so that a late renewal cannot revive it.
+// * DEL, HDEL and a flush also cover what has expired, so that a late renewal cannot revive it.
 // * It is collected after the last entry that it applies to.
 //
 // The "expired" event does not wait until the expiry is final, but only for the weaker RenewalHorizon. FieldExpirer has
@@ -62,6 +62,10 @@ internal sealed unsafe class Expirer(Partition partition)
         place.Page != null && place.Set->IsRetired && place.Header.Kind == EntryKind.Value;
 
     public static EntryKind KindOf(EntryPlace place) => place.IsMember ? place.Header.Kind : place.Whole->Kind;
+
+    /// <summary>Goes on counting where another has ended.</summary>
+    public void Succeed(Expirer other) =>
+        (Missed, ExpiredKeys, ExpiredFields) = (other.Missed, other.ExpiredKeys, other.ExpiredFields);
 
     /// <summary>The entry of a string or member as clients see it: with its effective deadline.</summary>
     public EntryView Effective(EntryPlace place)

@@ -50,12 +50,38 @@ internal unsafe struct ExpirySweep(ExpiryBound bound) : ISweep
             Record.Head(key)->IsSpent = partition.MembersOf(key).IsSpent(bound.TimeMs);
             partition.TallyKey(key, +1);
         }
-        if (!key->IsBare && IsDue(partition, new EntryPlace { Key = key, Exists = true }))
-        {
-            var own = partition.PlaceOf(key);
-            Expire(partition, ref own);
-        }
+        if (key->Form != RecordForm.Plain)
+            NoteMembers(partition, partition.MembersOf(key));
+        if (!key->IsBare && key->Kind is EntryKind.Value or EntryKind.Missing)
+            SweepOwn(partition, key);
         return cost;
+    }
+
+    private static void NoteMembers(Partition partition, in KeyMembers key)
+    {
+        const long longAgoMs = 1;
+        for (var set = key.First; set.Exists; set = set.Next)
+        {
+            if (set.Live == 0)
+                continue;
+            partition.Deadlines.Note(set.IsRetired ? longAgoMs : key.Rule.DeadlineMs);
+            if (set.Type == KeyTypes.FieldDeadline)
+                partition.Deadlines.Note(FieldExpirer.EarliestMs(key.Key));
+            else if (set.Expiring > 0)
+                partition.Deadlines.Note(set.Sums.Bounds.EarliestOwnMs);
+        }
+    }
+
+    private void SweepOwn(Partition partition, Record* key)
+    {
+        var expiry = partition.Expirer.ExpiryOf(new EntryPlace { Key = key, Exists = true });
+        if (expiry.TimeMs == 0 || !bound.Covers(expiry))
+        {
+            partition.Deadlines.Note(expiry.TimeMs);
+            return;
+        }
+        var own = partition.PlaceOf(key);
+        Expire(partition, ref own);
     }
 
     private readonly bool MayBeDue(Partition partition, in MemberSet set) =>

@@ -34,14 +34,14 @@ internal sealed unsafe class SavedEntries
     public void WriteTo(Keyspace keyspace, long nowMs)
     {
         keyspace.Changes.IsMuted = true;
-        foreach (var (name, version, kind, expiresAtMs, value, reader, options) in _entries)
+        foreach (var (name, version, kind, expiresAtMs, value, reader, options, lastAccess) in _entries)
         {
             var place = keyspace.Find(name, out var partition);
             // Corruption may have given two members one name.
             if (place.Exists)
                 continue;
             partition.Write(ref place, name, new(version, kind, expiresAtMs, new StoredValue(value, reader)), options);
-            keyspace.Touch(name);
+            place.Key->LastAccess = lastAccess;
             if (kind >= EntryKind.Expired && keyspace.Find(name, out _) is var lapsed)
                 partition.Expirer.ReviewLapsed(ref lapsed, nowMs);
         }
@@ -59,7 +59,9 @@ internal sealed unsafe class SavedEntries
         {
             var options = place.Page == null ? default : new MemberOptions(null, place.Header.Sequence, WasPaged: true);
             var (value, reader) = (entry.Stored.Raw.ToArray(), entry.Stored.Reader);
-            _entries.Add(new(name.ToArray(), entry.Version, entry.Kind, entry.ExpiresAtMs, value, reader, options));
+            _entries.Add(new(
+                name.ToArray(), entry.Version, entry.Kind, entry.ExpiresAtMs, value, reader, options,
+                place.Key->LastAccess));
             Bytes += name.Length + value.Length;
         }
         partition.Codec.Scratch.Release(mark);
@@ -68,5 +70,5 @@ internal sealed unsafe class SavedEntries
 
     private sealed record Saved(
         byte[] Name, VersionStamp Version, EntryKind Kind, long ExpiresAtMs, byte[] Value, ColdReader? Reader,
-        MemberOptions Options);
+        MemberOptions Options, uint LastAccess);
 }

@@ -66,7 +66,7 @@ internal static class KvDigestCommands
             reply.Line($"ready: {(context.Server.Loading ? "no" : "yes")}");
             reply.Line($"keys: {keys}");
             reply.Line($"entries: {digests.EntryCount}");
-            reply.Line($"floor: {digests.FlushVersion}");
+            reply.Line($"floor: {digests.Flushes.Newest}");
             reply.Line($"digest: {Hex(digests.Digest())}");
             reply.Line($"vector: {context.Replica.Status.Vector()}");
             return;
@@ -82,7 +82,7 @@ internal static class KvDigestCommands
         reply.Field("ready", !context.Server.Loading);
         reply.Field("keys", keys);
         reply.Field("entries", digests.EntryCount);
-        reply.Field("floor", digests.FlushVersion.ToString());
+        reply.Field("floor", digests.Flushes.Newest.ToString());
         reply.Field("digest", Hex(digests.Digest()));
         reply.Field("vector", context.Replica.Status.Vector().ToString());
     }

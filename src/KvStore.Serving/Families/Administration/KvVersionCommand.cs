@@ -32,7 +32,7 @@ internal static class KvVersionCommand
         var members = data.Members(name, out var type);
         var isString = context.Keyspace.TryGet(context[2], out var value, out _);
         var version = data.NewestVersion(name);
-        var isKnown = version > data.FlushVersion;
+        var isKnown = version > data.Flushes.Of(name);
         var expiresAtMs = isString ? value.ExpiresAtMs : members.ExpiresAtMs;
         var digest = isString ? DigestOf(value) : DigestOf(members);
         reply.Map(8);

@@ -132,7 +132,7 @@ internal static class ClientTable
                 + "[NOLOOP]",
             Summary = "Enable or disable server assisted client side caching support",
             Since = "6.0.0",
-            Difference = "Another connection's FLUSHDB invalidates key by key. At most 256 prefixes.",
+            Difference = "A flush in slices invalidates key by key. At most 256 prefixes.",
         },
         new(Group, "client|trackinginfo", 2, OnSelf, NoKey, ClientTrackingCommands.Info)
         {

@@ -109,8 +109,7 @@ internal static class KeyTable
             Categories = ["keyspace"],
             Syntax = "[ASYNC | SYNC]",
             Summary = "Remove all keys from the current database",
-            Difference = "Above 10,000 entries on the node, other clients are served meanwhile and may see a part of "
-                + "the keys.",
+            Difference = "Beside over 10,000 entries in other databases, clients may see a part of the keys meanwhile.",
             Complexity = "O(N) where N is the number of keys in all databases",
         },
         new(WholeGroup, "swapdb", 3, Write | Fast | Dangerous, NoKey, SwapCommand.Swap)

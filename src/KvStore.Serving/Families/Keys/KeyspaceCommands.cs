@@ -19,28 +19,25 @@ internal static class KeyspaceCommands
         if (!TryMode(ref context))
             return;
         if (IsMoving(context.Replica.Groups))
+        {
             DeleteKeys(ref context, database: null);
-        else
-            RaiseFlushVersion(ref context);
+            return;
+        }
+        context.Keyspace.FlushAll();
+        EndFlush(ref context);
     }
 
     public static void FlushDatabase(ref CommandContext context)
     {
         if (!TryMode(ref context))
             return;
+        if (!IsMoving(context.Replica.Groups) && context.Replica.Writes.TryFlush(context.Keyspace.Database))
+        {
+            EndFlush(ref context);
+            return;
+        }
         context.Tracking.OnFlushing(context.Session);
-
-        // Another replica could be writing to another database, and the flush version would cover that write too.
-        var isEverything = context.Replica.Status.IsOnlyReplica && context.Keyspace.Count == context.KeyCount;
-        if (isEverything && IsLarge(in context) && !IsMoving(context.Replica.Groups))
-        {
-            RaiseFlushVersion(ref context);
-            context.Replica.Writes.FlushMarkers.Add(context.Replica.Data.FlushVersion, context.Keyspace.Database);
-        }
-        else
-        {
-            DeleteKeys(ref context, context.Keyspace.Database);
-        }
+        DeleteKeys(ref context, context.Keyspace.Database);
     }
 
     public static void Select(ref CommandContext context)
@@ -108,9 +105,8 @@ internal static class KeyspaceCommands
     private static bool IsLarge(ref readonly CommandContext context) =>
         context.Replica.Data.EntryCount > MaxEntriesFlushedAtOnce;
 
-    private static void RaiseFlushVersion(ref CommandContext context)
+    private static void EndFlush(ref CommandContext context)
     {
-        context.Keyspace.FlushAll();
         IndexChanges.DropIfFlushed(in context);
         context.Reply.Ok();
     }
@@ -124,8 +120,7 @@ internal static class KeyspaceCommands
             return;
         }
         context.Replica.Writes.BeginFlush(database).Complete();
-        IndexChanges.DropIfFlushed(in context);
-        context.Reply.Ok();
+        EndFlush(ref context);
     }
 
     private static bool TryMode(ref CommandContext context)

@@ -34,7 +34,10 @@ public sealed class RemovalRunner
     /// <summary>True while a removal is in progress.</summary>
     public bool HasWork => _removals.Count > 0;
 
-    /// <summary>Writes one slice of one removal, unless writes must wait for a clock reservation.</summary>
+    /// <summary>True if there is work, and the peers have applied enough of the earlier slices.</summary>
+    public bool IsDue => HasWork && !_replica.Window.HoldsSlices;
+
+    /// <summary>Writes one slice of one removal, unless it must wait for the peers or a clock reservation.</summary>
     public void RunSlice()
     {
         if (!HasWork)
@@ -43,7 +46,7 @@ public sealed class RemovalRunner
             _removals.Take().End(Interrupted + refusal);
         else if (!_removals.Next.Command.RegionIn(_replica.Groups).Without(_replica.Groups.Owned).IsEmpty)
             _removals.Take().End(Interrupted + "its slot has moved to another group");
-        else if (_replica.Writes.MayStamp)
+        else if (IsDue && _replica.Writes.MayStamp)
             Run(_removals.Take());
     }
 
@@ -73,6 +76,7 @@ public sealed class RemovalRunner
         _current = removal;
         _executor.CallSlice(_slice, ref context);
         _current = null!;
+        _replica.Window.EndSlice();
         if (context.IsSuspended)
             _removals.Add(removal);
         else

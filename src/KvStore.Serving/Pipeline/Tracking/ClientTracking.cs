@@ -89,7 +89,12 @@ public sealed class ClientTracking : IChangeListener
     {
         Broadcasts.Flush();
         foreach (var tracker in _trackers.Values.Where(MayHaveCached))
-            tracker.Invalidate(keys: null);
+        {
+            var knowsAlready = tracker.HasAnnouncedFlush && !Table.HasKeysOf(tracker);
+            tracker.HasAnnouncedFlush = false;
+            if (!knowsAlready)
+                tracker.Invalidate(keys: null);
+        }
         Table.Clear();
     }
 
@@ -160,13 +165,14 @@ public sealed class ClientTracking : IChangeListener
         }
     }
 
-    /// <summary>Before a connection's own FLUSHDB: sends it one invalidation in place of one for each key.</summary>
+    /// <summary>Before a connection's own FLUSHDB, which may delete key by key: invalidates all its keys.</summary>
     internal void OnFlushing(ClientSession session)
     {
         if (session.Tracking is not { Mode: not TrackingMode.Broadcast } reader || !MayHaveCached(_trackers[reader]))
             return;
         Table.Remove(_trackers[reader]);
         Invalidate(reader, keys: null);
+        _trackers[reader].HasAnnouncedFlush = true;
     }
 
     /// <summary>Tells one connection to drop keys, whether or not they have changed; null for all.</summary>

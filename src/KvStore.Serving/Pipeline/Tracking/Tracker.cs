@@ -15,6 +15,9 @@ internal sealed class Tracker(ClientSession session, ISubscriptions subscription
     /// <summary>Set while its invalidations wait for the reply to a forwarded write.</summary>
     public HeldChanges? Held { get; set; }
 
+    /// <summary>True if it was told of its own FLUSHDB, and that flush has yet to be applied here.</summary>
+    public bool HasAnnouncedFlush { get; set; }
+
     /// <summary>Sends its invalidations to another connection; null for its own.</summary>
     public void RedirectTo(ClientSession? receiver)
     {

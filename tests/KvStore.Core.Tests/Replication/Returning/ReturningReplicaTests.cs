@@ -237,12 +237,51 @@ public sealed class ReturningReplicaTests
         stage.Write(0, "k", "v");
         stage.Cut(2);
         stage.Cluster.Turn(stage.Nodes[2], static r => r.Writes.FlushAll());
-        var flush = stage.Nodes[2].Data.FlushVersion;
+        var flush = stage.Nodes[2].Data.Flushes.Bounds.ShouldHaveSingleItem();
         stage.Cluster.Run(BudgetMs + 10_000);
 
         stage.Heal();
 
         (stage.Nodes[2].Returns.UnreplicatedFlush, stage.Nodes[2].Data.Count).ShouldBe((flush, 1));
+    }
+
+    [Fact]
+    [Trait("Category", "Gate")]
+    public void A_flush_of_one_database_is_reported_and_the_writes_to_the_others_merge()
+    {
+        using var stage = new AbsenceStage();
+        stage.Write(0, "k", "v");
+        stage.Cut(2);
+        stage.Write(2, "apart", "v");
+        stage.Cluster.Turn(stage.Nodes[2], static r => r.Writes.TryFlush(database: 1).ShouldBeTrue());
+        stage.Write(0, "k", null);
+        stage.Cluster.Run(BudgetMs + 10_000);
+
+        stage.Heal();
+
+        stage.Nodes[2].Returns.UnreplicatedFlush.Database.ShouldBe(1);
+        ReplicaCluster.Get(stage.Nodes[0], "apart").ShouldBe("v");
+    }
+
+    [Theory]
+    [InlineData(0, null)]
+    [InlineData(1, "v")]
+    [Trait("Category", "Gate")]
+    public void The_majoritys_flush_of_a_database_removes_only_the_returning_writes_to_it(int database, string? left)
+    {
+        using var stage = new AbsenceStage();
+        stage.Write(0, "k", "v");
+        stage.Cut(2);
+        stage.Write(2, "apart", "v");
+        stage.Cluster.Run(100);
+        stage.Cluster.Turn(stage.Nodes[0], r => r.Writes.TryFlush(database).ShouldBeTrue());
+        stage.Write(0, "deleted", "v");
+        stage.Write(0, "deleted", null);
+        stage.Cluster.Run(BudgetMs + 10_000);
+
+        stage.Heal();
+
+        (stage.Nodes[2].Status.Counters.Rebuilds, ReplicaCluster.Get(stage.Nodes[0], "apart")).ShouldBe((1, left));
     }
 
     [Fact]

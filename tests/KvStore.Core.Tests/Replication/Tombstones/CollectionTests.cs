@@ -4,6 +4,7 @@ using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Storage;
 using KvStore.Core.TestKit;
 using KvStore.Core.Versioning;
 
@@ -271,7 +272,8 @@ public sealed class CollectionTests
         var length = Write(bytes, "k", one.Status.CollectedClock);
         length += Write(bytes.AsSpan(length), "young", one.Status.CollectedClock + 1);
         cluster.Turn(one, r => r.Receive(new TransferChunk(
-            other.Incarnation, request.Transfer, request.Cursor, 1, 0, More: false, Next: 0, default, other.Status.Vector(), 2, bytes.AsMemory(0, length))
+            other.Incarnation, request.Transfer, request.Cursor, 1, 0, More: false, Next: 0, FlushVersions.None,
+            other.Status.Vector(), 2, bytes.AsMemory(0, length))
         {
             Step = request.Step,
             Registry = one.Status.Registry.Hash,

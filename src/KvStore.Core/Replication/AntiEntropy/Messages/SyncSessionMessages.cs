@@ -1,6 +1,5 @@
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
-using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Messages;
 
@@ -24,14 +23,14 @@ public sealed record DigestRequest(IncarnationId Replica, ulong Transfer, int Pa
 /// <param name="Replica">The donor.</param>
 /// <param name="Transfer">As in the request.</param>
 /// <param name="Partition">As in the request.</param>
-/// <param name="FlushVersion">The donor's flush version.</param>
+/// <param name="Flushes">The donor's flush versions.</param>
 /// <param name="Vector">What the donor's keyspace held when the digests were read.</param>
 /// <param name="Digests">64 of partitions, or those of the slots that were asked for, in order.</param>
 public sealed record DigestReply(
     IncarnationId Replica,
     ulong Transfer,
     int Partition,
-    VersionStamp FlushVersion,
+    FlushVersions Flushes,
     VersionVector Vector,
     ReadOnlyMemory<UInt128> Digests) : PeerMessage
 {
@@ -55,6 +54,9 @@ public sealed record DigestReply(
 
     /// <summary>As in the request.</summary>
     public SlotSet Slots { get; init; } = SlotSet.All;
+
+    /// <inheritdoc/>
+    public override byte SinceProtocol => Flushes.HasDatabases ? ProtocolVersion.OneCapacity : base.SinceProtocol;
 
     /// <summary>How many digests an answer for these slots of <paramref name="partition"/> has.</summary>
     public static int CountOf(int partition, SlotSet slots) =>
@@ -119,7 +121,7 @@ public sealed record TransferRequest(IncarnationId Replica, ulong Transfer, ulon
 /// <param name="More">True when another part of the chunk follows.</param>
 /// <param name="Next">The cursor of the next chunk; 0 when there is none up to the last partition that was asked
 /// for.</param>
-/// <param name="FlushVersion">The donor's flush version.</param>
+/// <param name="Flushes">The donor's flush versions.</param>
 /// <param name="Vector">What the donor's keyspace held before the entries of this chunk were read.</param>
 /// <param name="Count">How many entries.</param>
 /// <param name="Records">
@@ -134,7 +136,7 @@ public sealed record TransferChunk(
     int Part,
     bool More,
     ulong Next,
-    VersionStamp FlushVersion,
+    FlushVersions Flushes,
     VersionVector Vector,
     int Count,
     ReadOnlyMemory<byte> Records) : PeerMessage
@@ -155,6 +157,9 @@ public sealed record TransferChunk(
 
     /// <summary>As in <see cref="DigestReply"/>.</summary>
     public IReadOnlyList<int> Suspects { get; init; } = [];
+
+    /// <inheritdoc/>
+    public override byte SinceProtocol => Flushes.HasDatabases ? ProtocolVersion.OneCapacity : base.SinceProtocol;
 }
 
 /// <summary>The donor can't donate: it is loading itself. If it is lost, the time-out tells.</summary>

@@ -19,7 +19,7 @@ public enum RecordKind : byte
     /// <summary>A value that has expired; only in transfers, since expiry is not a mutation.</summary>
     Expired = EntryKind.Expired,
 
-    /// <summary>FLUSHALL: raises the flush version to the record's version. Has neither key nor value.</summary>
+    /// <summary>Raises a flush version to the record's version. Has neither key nor value.</summary>
     Flush = 3,
 
     /// <summary>Ends a committed entry, and changes no key. Its value says which requests the entry has run.</summary>
@@ -42,7 +42,8 @@ public enum RecordKind : byte
 ///   clock     8   version's clock, little-endian like all below
 ///   [start    8]  version's incarnation id; without it the one of the stream's origin
 ///   [replaced 16] clock and incarnation id of the version that this one replaced
-///   [expiry   8]  Unix milliseconds; for a backdated deletion, the clock at which it was written
+///   [expiry   8]  Unix milliseconds; for a backdated deletion, the clock at which it was written;
+///                 for the flush of one database, its number plus 1
 ///   key           varint length, bytes
 ///   value         varint length, bytes
 /// </code>
@@ -104,6 +105,9 @@ public readonly ref struct EntryRecord
     internal bool EndsRewrite => Replaced.Incarnation == IncarnationId.None && Replaced.Clock != 0
         && StorageKey.MayNameDeadline(Key);
 
+    /// <summary>The flush, if its kind is <see cref="RecordKind.Flush"/>.</summary>
+    public FlushBound Flush => new(Version, ExpiresAtMs == 0 ? null : (int)(ExpiresAtMs - 1));
+
     /// <summary>The members, if it <see cref="IsRun"/>.</summary>
     public MemberRun Run =>
         new(Key, new(Version, Kind == RecordKind.ValueRun ? EntryKind.Value : EntryKind.Deleted, ExpiresAtMs, Value));
@@ -131,6 +135,10 @@ public readonly ref struct EntryRecord
         entry.ExpiresAtMs,
         key,
         entry.Value);
+
+    /// <summary>The mutation of a flush.</summary>
+    public static EntryRecord Of(FlushBound flush) =>
+        new(RecordKind.Flush, flush.Version, VersionStamp.None, flush.Database + 1 ?? 0, [], []);
 
     /// <summary>The record that ends a committed entry.</summary>
     public static EntryRecord OfReceipt(VersionStamp version, ReadOnlySpan<byte> requests) =>
@@ -240,6 +248,8 @@ public readonly ref struct EntryRecord
         var record = Read(ref source, IncarnationId.None);
         if (record.IsRun && !record.Run.IsWellFormed())
             throw Malformed("an invalid run of members");
+        if (record is { Kind: RecordKind.Flush, ExpiresAtMs: < 0 or > StorageKey.MaxDatabases })
+            throw Malformed("a flush of a database that does not exist");
         if (record.WrittenClock >= clockLimit && clockLimit != ulong.MaxValue)
             throw Malformed("a version at a time more than a century ahead of this node's clock");
     }

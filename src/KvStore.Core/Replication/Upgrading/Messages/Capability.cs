@@ -216,6 +216,9 @@ public readonly record struct Capability(byte Since)
     /// <summary>Statuses report a gap in the commits, so damaged voters can vote again without intact ones.</summary>
     public static Capability PooledRepairs => new(ProtocolVersion.OneCapacity);
 
+    /// <summary>FLUSHDB is one mutation. Before, it writes a tombstone for each key.</summary>
+    public static Capability DatabaseFlushes => new(ProtocolVersion.OneCapacity);
+
     /// <summary>Whether a version has it.</summary>
     public bool IsIn(long protocol) => protocol >= Since;
 }
