@@ -9,7 +9,7 @@ internal static class Filler
 {
     private const int KeysAtOnce = 1000;
 
-    private static readonly string Value = new('0', 64);
+    public static string Value { get; } = new('0', 64);
 
     public static string Key(int number) => $"key:{number:D12}";
 

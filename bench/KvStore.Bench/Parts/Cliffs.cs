@@ -30,7 +30,6 @@ namespace KvStore.Bench.Parts;
 //   copies its request and reply.
 // * PFADD of many: A round copies and parses the long request again.
 // * JSON.ARRINDEX; JSON.GET of the root: It parses and compares every element.
-// * FLUSHDB of a million keys: Each key leaves a tombstone. Redis frees the keys on another thread.
 // * SWAPDB: It rewrites every key, so it is limited to 50,000 keys and members.
 
 /// <summary>

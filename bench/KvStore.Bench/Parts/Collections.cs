@@ -15,7 +15,6 @@ internal static class Collections
     [
         new("collections", "Lists, hashes, sets, sorted sets and streams, without a log", CompareCommandsAsync),
         new("member-memory", "Growth of resident memory for each member of 16 bytes", MemoryAsync),
-        new("stalls", "The longest wait of another client during commands on a large collection", Stalls.RunAsync),
         new("queue", "LPUSH and RPOP at P=16 on a new queue and on a long-used one, without a log", QueueAsync),
     ];
 

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Net.Sockets;
 using KvStore.Bench.Loads;
 using KvStore.Bench.Results;
 using KvStore.Bench.Servers;
@@ -8,114 +7,109 @@ using KvStore.Client;
 namespace KvStore.Bench.Parts;
 
 /// <summary>
-/// Measures how long commands on a collection of a million members, or on three million keys, keep another client
-/// waiting.
+/// Measures how long commands on a million members or keys keep other clients waiting. The command goes to the leader
+/// of three nodes, and a light client at each node reads another key.
 /// </summary>
 internal static class Stalls
 {
-    // Expiry and freeing go on after the reply, so the other client keeps asking for this long.
-    private const int AftermathMs = 2000;
+    // Expiry and freeing go on after the reply, so the other clients keep asking for this long.
+    private const int AftermathMs = 1500;
 
-    // Order matters: a row that does not fill works on what the previous one has left.
-    private static readonly (string Row, bool MustFill, string[] Commands)[] KeyspaceRows =
-    [
-        ("KEYS and SCAN without a match", true, ["KEYS none*", "SCAN 0 MATCH none* COUNT 100000000"]),
-        ("DBSIZE, INFO and RANDOMKEY", false, ["DBSIZE", "INFO", "RANDOMKEY"]),
-        ("FLUSHDB beside another database", false, ["SET other 1", "MOVE other 1", "FLUSHDB"]),
-        ("FLUSHALL", true, ["FLUSHALL"]),
-        ("FLUSHDB of the only database", true, ["FLUSHDB"]),
-    ];
+    private const string Script = "EVAL return(redis.call('FLUSHDB')) 0";
 
-    public static async Task<List<Figure>> RunAsync(Bench bench)
+    public static Part Part { get; } =
+        new("stalls", "The longest wait of other clients at the leader, during commands on much data", RunAsync);
+
+    /// <summary>The leader or primary, and then the other nodes.</summary>
+    public static async Task<List<Server>> LeaderFirstAsync(Server server)
     {
-        var size = bench.Scaled(1_000_000);
+        var nodes = server.Replicas.Prepend(server).ToList();
+        var leader = server.IsRedisOrValkey ? server : await RoleLoad.AwaitLeaderAsync(nodes);
+        return [leader, .. nodes.Where(node => node != leader)];
+    }
+
+    private static async Task<List<Figure>> RunAsync(Bench bench)
+    {
+        await using var running = new RunningServers();
+        var servers = await running.StartAsync(bench.Launcher, bench.Admit(
+            [.. Contender.RedisAndValkey(" and 2 replicas", 2), Contender.KvStore(Workload.ThreeLogs, 3)]));
         var aftermath = TimeSpan.FromMilliseconds(AftermathMs * bench.Scale);
-        var servers = new List<Server>();
-        var samples = new List<(string Row, string Server, double Ms)>();
-        try
+        List<Figure> figures = [];
+        foreach (var (row, data, commands) in Rows(bench.Scaled(1_000_000)).Where(row => bench.Wants(row.Name)))
         {
-            foreach (var contender in Collections.Contenders(bench))
-                servers.Add(await contender.StartAsync(bench.Launcher));
-            var turns = Enumerable.Range(0, bench.Rounds).SelectMany(_ => servers).ToList();
-            foreach (var type in Collection.All)
+            using var pipe = new Pipe(bench.Launcher, data.Prepend("FLUSHALL"));
+            var samples = await bench.InTurnsAsync(servers, async server =>
             {
-                foreach (var (row, commands) in RowsOf(type, size))
-                {
-                    foreach (var server in turns)
-                    {
-                        await type.FillAsync(server, size);
-                        bench.Noise.Sample();
-                        var longestMs = await MeasureAsync(server, commands, aftermath);
-                        samples.Add(($"{type.Name}: {row}", server.Name, longestMs));
-                    }
-                }
-            }
-            foreach (var server in turns)
-            {
-                foreach (var (row, mustFill, commands) in KeyspaceRows)
-                {
-                    if (mustFill)
-                        await Filler.FillAsync(server.Port, bench.Scaled(3_000_000));
-                    bench.Noise.Sample();
-                    samples.Add(($"keys: {row}", server.Name, await MeasureAsync(server, commands, aftermath)));
-                }
-            }
+                var nodes = await LeaderFirstAsync(server);
+                await pipe.SendAsync(nodes[0]);
+                await server.AwaitIdleAsync();
+                return await MeasureAsync(nodes, commands, aftermath);
+            });
+            figures.AddRange(servers.Zip(samples, (server, own) => FigureOf(row, server.Name, own)));
         }
-        finally
-        {
-            foreach (var server in servers)
-                await server.DisposeAsync();
-        }
-        return
-        [
-            .. samples.GroupBy(static s => (s.Row, s.Server), static s => s.Ms)
-                .Select(static group => new Figure("stalls", group.Key.Row, group.Key.Server, "ms", [.. group])),
-        ];
+        return figures;
     }
 
-    private static IEnumerable<(string Row, string[] Commands)> RowsOf(Collection type, int size)
+    private static IEnumerable<Row> Rows(int size)
     {
-        yield return ("small commands", type.SmallCommands(size));
-        if (type.Trim is { } trim)
-            yield return ("removing half", [trim(size / 2)]);
-        yield return ("DEL", [$"DEL {Collection.Key}"]);
-        yield return ("expiry", [$"PEXPIRE {Collection.Key} 1"]);
-        yield return ("FLUSHDB", ["FLUSHDB"]);
+        const string key = Collection.Key;
+        foreach (var type in Collection.All)
+        {
+            var members = Enumerable.Range(0, size).Select(type.Add);
+            yield return new($"{type.Name}: small commands", members, type.SmallCommands(size));
+            if (type.Trim is { } trim)
+                yield return new($"{type.Name}: removing all but 1,000", members, trim(size - 1000));
+            yield return new($"{type.Name}: DEL", members, $"DEL {key}");
+            yield return new($"{type.Name}: expiry", members, $"PEXPIRE {key} 1");
+            yield return new($"{type.Name}: RENAME", members, $"RENAME {key} other");
+        }
+        var set = Enumerable.Range(0, size).Select(Collection.Set.Add);
+        yield return new("set: SUNIONSTORE", set, $"SUNIONSTORE other {key}");
+
+        var keys = Filler.Keys(size).Select(static name => $"SET {name} {Filler.Value}");
+        IEnumerable<string> Beside(int others) =>
+            keys.Append("SELECT 1").Concat(Filler.Keys(others).Select(static name => $"SET {name} 1"));
+        yield return new("keys: KEYS and SCAN", keys, "KEYS none*", "SCAN 0 MATCH none* COUNT 100000000");
+        yield return new("keys: DBSIZE, INFO and RANDOMKEY", keys, "DBSIZE", "INFO", "RANDOMKEY");
+        yield return new("keys: FLUSHALL", keys, "FLUSHALL");
+        yield return new("keys: FLUSHDB ASYNC", keys, "FLUSHDB ASYNC");
+        yield return new("keys: FLUSHDB in a script", keys, Script);
+        yield return new("keys: FLUSHDB in a script, beside 5,000 others", Beside(size / 200), Script);
+        yield return new("keys: FLUSHDB ASYNC, beside 100,000 others", Beside(size / 10), "FLUSHDB ASYNC");
     }
 
-    private static async Task<double> MeasureAsync(Server server, string[] commands, TimeSpan aftermath)
+    private static async Task<Sample> MeasureAsync(List<Server> nodes, string[] commands, TimeSpan aftermath)
     {
-        var options = KvClientOptions.Parse($"127.0.0.1:{server.Port}");
+        var options = KvClientOptions.Parse($"127.0.0.1:{nodes[0].Port}");
         // A large FLUSHDB on a busy machine outlasts the default.
         options.ReplyTimeout = TimeSpan.FromMinutes(5);
         await using var client = new KvClient(options);
-        using var other = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        await other.ConnectAsync("127.0.0.1", server.Port);
+        await Collection.CallAsync(client, "PING");
         using var end = new CancellationTokenSource();
-        var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var longest = Task.Run(() => Probe(other, started, end.Token));
-        await Task.WhenAny(started.Task, longest);
+        var others = nodes.ConvertAll(node => LightClient.Start(node.Port, ["GET", "probe"], end.Token));
+        var clock = Stopwatch.StartNew();
         foreach (var command in commands)
             await Collection.CallAsync(client, command);
+        var replyMs = clock.Elapsed.TotalMilliseconds;
         end.CancelAfter(aftermath);
-        return await longest;
+        var longest = Array.ConvertAll(await Task.WhenAll(others), static waits => waits.Max());
+        return new(longest[0], longest[1..].Max(), replyMs);
     }
 
-    // Reads a missing key again and again, and returns the longest wait in milliseconds.
-    private static double Probe(Socket socket, TaskCompletionSource started, CancellationToken end)
-    {
-        var reply = new byte[64];
-        var longest = 0.0;
-        while (!end.IsCancellationRequested)
+    private static Figure FigureOf(string row, string server, List<Sample> samples) => new(
+        Part.Name,
+        row,
+        server,
+        "ms",
+        samples.ConvertAll(static sample => sample.LeaderMs),
+        new Dictionary<string, IReadOnlyList<double>>(StringComparer.Ordinal)
         {
-            var sentAt = Stopwatch.GetTimestamp();
-            socket.Send("*2\r\n$3\r\nGET\r\n$5\r\nprobe\r\n"u8);
-            if (socket.Receive(reply) == 0)
-                throw new InvalidOperationException("The server closed the connection.");
-            // The first request includes the work for a new connection.
-            if (!started.TrySetResult())
-                longest = Math.Max(longest, Stopwatch.GetElapsedTime(sentAt).TotalMilliseconds);
-        }
-        return longest;
-    }
+            ["ms at a follower"] = samples.ConvertAll(static sample => sample.FollowerMs),
+            ["ms for the reply"] = samples.ConvertAll(static sample => sample.ReplyMs),
+        });
+
+    /// <summary>The commands that write the data, and those that are measured.</summary>
+    private sealed record Row(string Name, IEnumerable<string> Data, params string[] Commands);
+
+    private sealed record Sample(double LeaderMs, double FollowerMs, double ReplyMs);
 }
