@@ -1,5 +1,5 @@
 # The SDK runs on the builder's own processor and cross-compiles: docker buildx build --platform linux/amd64,linux/arm64 .
-FROM --platform=$BUILDPLATFORM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+FROM --platform=$BUILDPLATFORM mcr.microsoft.com/dotnet/sdk:11.0 AS build
 ARG TARGETARCH
 WORKDIR /source
 COPY . .
@@ -8,7 +8,7 @@ RUN dotnet publish src/KvStore.Host -c Release -a "$TARGETARCH" -p:PublishReadyT
  && dotnet publish src/KvStore.Cli -c Release -a "$TARGETARCH" -p:PublishReadyToRun=true -o /app
 
 # The entry point needs sh, Compose's health check needs bash, and the Helm chart's preStop hook needs sleep.
-FROM mcr.microsoft.com/dotnet/aspnet:10.0
+FROM mcr.microsoft.com/dotnet/aspnet:11.0
 COPY --from=build /app /app
 COPY --chmod=755 ops/image-entrypoint.sh /app/entrypoint
 RUN mkdir /data && chown app /data && ln -s /app/kv /usr/local/bin/kv \

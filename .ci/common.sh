@@ -1,6 +1,6 @@
 # Commands that the scripts in this folder share. Source it after runner.sh.
 
-kv_sim=(dotnet sim/KvStore.Simulator/bin/Release/net10.0/kv-sim.dll)
+kv_sim=(dotnet sim/KvStore.Simulator/bin/Release/net11.0/kv-sim.dll)
 # The generated manifests are compared as text, so the version is fixed.
 helm_package=kubernetes-helm=4.2.0
 
@@ -15,6 +15,12 @@ install_packages() {
   quiet "${as_root[@]}" apt-get update -qq \
     && quiet "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive \
       apt-get install -y -qq --no-install-recommends "${missing[@]}"
+}
+
+# require_node: Debian's Node.js is too old, so it is not installed here.
+require_node() {
+  [ "$(node -p 'parseInt(process.versions.node)' 2>/dev/null || echo 0)" -ge 26 ] \
+    || { echo "FAIL  Node.js 26 or later, with npm, must be on the path"; return 1; }
 }
 
 # install_newer_redis: Debian has Redis 7.0. Without Redis 7.4 and 8, the differential tests are skipped.
@@ -60,7 +66,7 @@ must_test() {
 # tests_of PROJECT FILTER [ARGUMENT...]: runs tests of one project that is already built.
 # Naming the assembly saves the seconds in which MSBuild would evaluate the projects.
 tests_of() {
-  must_test dotnet test "tests/KvStore.$1.Tests/bin/Release/net10.0/KvStore.$1.Tests.dll" \
+  must_test dotnet test "tests/KvStore.$1.Tests/bin/Release/net11.0/KvStore.$1.Tests.dll" \
     --settings build/Tests.runsettings --filter "$2" "${@:3}"
 }
 

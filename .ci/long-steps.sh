@@ -79,8 +79,7 @@ step_bank() { tests/chaos/bank; }
 step queues 40m "Celery, RQ and BullMQ on three nodes that are restarted and killed"
 install_queue_modules() {
   local packages=(redis-tools)
-  command -v node >/dev/null || packages+=(nodejs)
-  command -v npm >/dev/null || packages+=(npm)
+  require_node || return 1
   install_packages "${packages[@]}" && mkdir -p "$work/queues" && cp tests/clients/queues/package.json "$work/queues/" \
     && quiet npm install --prefix "$work/queues" --no-package-lock --no-audit --no-fund
 }
@@ -103,8 +102,7 @@ step_wayback() { install_packages openssl python3-rq redis-server redis-tools &&
 step sharded 20m "clients of Redis Cluster on two groups, also while slots move"
 step_sharded() {
   local packages=(python3-redis redis-tools)
-  command -v node >/dev/null || packages+=(nodejs)
-  command -v npm >/dev/null || packages+=(npm)
+  require_node || return 1
   install_packages "${packages[@]}" && mkdir "$work/modules" && cp tests/clients/package.json "$work/modules/" \
     && quiet npm install --prefix "$work/modules" --no-package-lock --no-audit --no-fund \
     && CLIENT_MODULES="$work/modules" tests/clients/sharded
@@ -113,8 +111,7 @@ step_sharded() {
 step signals 40m "six libraries through stops, a kill and a power cut, beside Redis; needs network namespaces"
 step_signals() {
   local packages=(haproxy netcat-openbsd php-cli php-predis prometheus-redis-exporter python3-redis ruby-sidekiq)
-  command -v node >/dev/null || packages+=(nodejs)
-  command -v npm >/dev/null || packages+=(npm)
+  require_node || return 1
   # Debian has redis-py 4.
   if command -v micromamba >/dev/null; then
     quiet micromamba create -y -p "$work/redis-py" -c conda-forge --override-channels python=3.12 redis-py=7.4.0 \
@@ -130,8 +127,7 @@ step_signals() {
 step pins 20m "seven libraries that use several slots at once, while a group is added and their pins move"
 step_pins() {
   local packages=(python3-channels-redis redis-tools ruby-sidekiq)
-  command -v node >/dev/null || packages+=(nodejs)
-  command -v npm >/dev/null || packages+=(npm)
+  require_node || return 1
   install_packages "${packages[@]}" && mkdir "$work/pinned" && cp tests/clients/pinned/package.json "$work/pinned/" \
     && quiet npm install --prefix "$work/pinned" --no-package-lock --no-audit --no-fund \
     && CLIENT_MODULES="$work/pinned" tests/clients/pins
@@ -140,8 +136,7 @@ step_pins() {
 step search 20m "six search libraries on three nodes and on two groups; RedisVL is skipped without micromamba"
 step_search() {
   local python='' packages=(python3)
-  command -v node >/dev/null || packages+=(nodejs)
-  command -v npm >/dev/null || packages+=(npm)
+  require_node || return 1
   if command -v micromamba >/dev/null; then
     quiet micromamba create -y -p "$work/redisvl" -c conda-forge --override-channels \
       python=3.14 redisvl=0.16.0 redis-py=7.1.0 || return 1
@@ -170,8 +165,7 @@ step_import() {
 step browser 20m "the web console in Chromium on clusters, and Axe in light and dark at two widths"
 step_browser() {
   local packages=(chromium)
-  command -v node >/dev/null || packages+=(nodejs)
-  command -v npm >/dev/null || packages+=(npm)
+  require_node || return 1
   install_packages "${packages[@]}" && tests/browser/run slow
 }
 
@@ -398,8 +392,8 @@ step_budget() {
     echo "skipped: counting needs x64, and the right to attach strace to a node"
     return 0
   fi
-  install_packages gcc libc6-dev strace && dotnet bench/KvStore.Bench/bin/Release/net10.0/KvStore.Bench.dll budget \
-    --host src/KvStore.Host/bin/Release/net10.0/KvStore.Host ${KV_WRITE_BUDGET:+--write}
+  install_packages gcc libc6-dev strace && dotnet bench/KvStore.Bench/bin/Release/net11.0/KvStore.Bench.dll budget \
+    --host src/KvStore.Host/bin/Release/net11.0/KvStore.Host ${KV_WRITE_BUDGET:+--write}
 }
 
 step bench 120m "short benchmarks, which fail if a message or a key is lost"

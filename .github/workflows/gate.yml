@@ -8,7 +8,7 @@ jobs:
     timeout-minutes: 90
     # The scripts install Debian's packages, and the tests create network namespaces and mounts.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v5

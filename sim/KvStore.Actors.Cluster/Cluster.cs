@@ -25,7 +25,7 @@ public sealed partial class Cluster : IExtension
         System = system;
         var configuration = ClusterConfiguration.Read(system.Settings.Config);
         SelfAddress = remoting.LocalAddress;
-        SelfRoles = [.. configuration.Roles];
+        SelfRoles = [with(StringComparer.Ordinal), .. configuration.Roles];
         Downing = configuration.Membership.Downing;
         _view = new ClusterView(
             new ClusterEvent.CurrentClusterState(),

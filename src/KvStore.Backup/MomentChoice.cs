@@ -20,7 +20,7 @@ internal sealed class MomentChoice(IReadOnlyList<IHistorySource> sources)
     public bool IsFlush { get; private set; }
 
     /// <summary>By group.</summary>
-    public Dictionary<string, LogCut> Cuts { get; private set; } = [];
+    public Dictionary<string, LogCut> Cuts { get; private set; } = [with(StringComparer.Ordinal)];
 
     /// <summary>Why the cuts may not be the state that was asked for.</summary>
     public IEnumerable<string> Doubts => Cuts.SelectMany(pair => DoubtsOf(pair.Key, pair.Value));

@@ -8,7 +8,7 @@ internal sealed class Project(string file)
 {
     private static readonly string[] Roots = ["src", "sim"];
 
-    /// <summary>Such as <c>bin/Release/net10.0</c>; the same for every project.</summary>
+    /// <summary>Such as <c>bin/Release/net11.0</c>; the same for every project.</summary>
     private static readonly string OutputFolder = Path.GetRelativePath(
         Path.Combine(Repository.Root, "tests", "KvStore.Architecture.Tests"), AppContext.BaseDirectory);
 

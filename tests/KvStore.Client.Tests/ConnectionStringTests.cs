@@ -79,7 +79,7 @@ public sealed class ConnectionStringTests
             var text = "10.0.0.1:6100, [::1]:7000,connectTimeout=1,syncTimeout=2,"
                 + string.Join(',', random.GetItems(parts, random.Next(8)));
             var theirs = ConfigurationOptions.Parse(text);
-            foreach (var ours in new[] { text, theirs.ToString() }.Select(KvClientOptions.Parse))
+            foreach (var ours in new[] { text, theirs.ToString(includePassword: true) }.Select(KvClientOptions.Parse))
             {
                 string.Join(' ', ours.Endpoints).ShouldBe(string.Join(' ', theirs.EndPoints), text);
                 (ours.User, ours.Password, ours.UseTls, ours.TlsHost, ours.Name).ShouldBe(

@@ -4,7 +4,7 @@
 passed=0
 failed=0
 work=$(mktemp -d)
-host=${KV_NODE_FOLDER:-src/KvStore.Host/bin/Release/net10.0}/KvStore.Host
+host=${KV_NODE_FOLDER:-src/KvStore.Host/bin/Release/net11.0}/KvStore.Host
 trap cleanup EXIT
 trap 'exit 1' HUP INT PIPE TERM
 

@@ -23,8 +23,8 @@ import pdus
 import peers
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
-HOST = os.path.join(ROOT, "src/KvStore.Host/bin/Release/net10.0/KvStore.Host")
-KV = os.path.join(ROOT, "src/KvStore.Cli/bin/Release/net10.0/kv")
+HOST = os.path.join(ROOT, "src/KvStore.Host/bin/Release/net11.0/KvStore.Host")
+KV = os.path.join(ROOT, "src/KvStore.Cli/bin/Release/net11.0/kv")
 
 MEGABYTE = 1 << 20
 KEPT_KEYS = 500

@@ -18,7 +18,7 @@ from kubernetes_pods import ROOT, PodRunner
 from scenarios import expect, expect_in
 
 CHART = ROOT / "ops/helm/kvstore"
-CLI_FOLDER = os.environ.get("KV_CLI_FOLDER", ROOT / "src/KvStore.Cli/bin/Release/net10.0")
+CLI_FOLDER = os.environ.get("KV_CLI_FOLDER", ROOT / "src/KvStore.Cli/bin/Release/net11.0")
 TIMEOUT = f"--timeout={PATIENCE_SECONDS}s"
 KEYS = [f"key{i}" for i in range(100)]
 # No address is used twice in a scenario.

@@ -7,7 +7,7 @@ runs:
       shell: bash
     - uses: actions/setup-dotnet@v5
       with:
-        dotnet-version: 10.0.x
+        dotnet-version: 11.0.x
     - uses: mamba-org/setup-micromamba@v2
       with:
         init-shell: none

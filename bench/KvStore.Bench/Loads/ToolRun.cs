@@ -6,7 +6,7 @@ namespace KvStore.Bench.Loads;
 /// <summary>The time and the peak resident memory of a program that has succeeded.</summary>
 internal sealed record ToolRun(double Seconds, double PeakMb)
 {
-    public static readonly string Kv = Path.GetFullPath("src/KvStore.Cli/bin/Release/net10.0/kv");
+    public static readonly string Kv = Path.GetFullPath("src/KvStore.Cli/bin/Release/net11.0/kv");
 
     private static readonly TimeSpan MemoryInterval = TimeSpan.FromMilliseconds(20);
 

@@ -24,7 +24,7 @@ internal static class Replays
     private const int WarmReplays = 5;
 
     private static readonly string[] Settings = [Throughput.NoLog, NoSpin];
-    private static readonly string PlainBuild = Path.GetFullPath("src/KvStore.Host/bin/Release/net10.0/KvStore.Host");
+    private static readonly string PlainBuild = Path.GetFullPath("src/KvStore.Host/bin/Release/net11.0/KvStore.Host");
 
     public static IEnumerable<Part> Parts { get; } =
     [

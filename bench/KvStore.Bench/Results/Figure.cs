@@ -22,7 +22,7 @@ internal sealed record Figure(
     public const string Cpu = "CPU µs a request";
     public const string Resident = "resident MB";
 
-    private static readonly Dictionary<string, IReadOnlyList<double>> None = [];
+    private static readonly Dictionary<string, IReadOnlyList<double>> None = [with(StringComparer.Ordinal)];
 
     public Figure(string part, string row, string server, string unit, IReadOnlyList<double> values)
         : this(part, row, server, unit, values, None)

@@ -63,7 +63,7 @@ public sealed partial class Member : IComparable<Member>, IComparable, IEquatabl
 
     /// <summary>A stand-in for an incarnation that is not in the cluster, to look sets up with.</summary>
     internal static Member Removed(UniqueAddress node) =>
-        new(node, NotYetUp, MemberStatus.Removed, [], AppVersion.Zero);
+        new(node, NotYetUp, MemberStatus.Removed, [with(StringComparer.Ordinal)], AppVersion.Zero);
 
     /// <summary>True when the node joined with that role.</summary>
     public bool HasRole(string role) => Roles.Contains(role);

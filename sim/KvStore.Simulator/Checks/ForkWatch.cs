@@ -12,11 +12,11 @@ namespace KvStore.Simulator.Checks;
 /// </summary>
 internal sealed class ForkWatch(RunView view)
 {
-    private readonly Dictionary<string, ulong> _generations = [];
+    private readonly Dictionary<string, ulong> _generations = [with(StringComparer.Ordinal)];
     private readonly Dictionary<string, HashSet<RangeSet>> _ranges =
         new(StringComparer.Ordinal) { [SlotMap.DefaultGroup] = [RangeSet.All] };
-    private readonly HashSet<string> _acceptorGroups = [SlotMap.DefaultGroup];
-    private readonly HashSet<string> _forked = [];
+    private readonly HashSet<string> _acceptorGroups = [with(StringComparer.Ordinal), SlotMap.DefaultGroup];
+    private readonly HashSet<string> _forked = [with(StringComparer.Ordinal)];
     private readonly HashSet<ulong> _outvoted = [];
     private ulong _lineage;
     private bool _hasTwoClusters;

@@ -20,8 +20,8 @@ internal abstract class Invariant(RunView view)
     /// <summary>The omission of a check that relies on a node's disk.</summary>
     protected const string DamagedDisks = "nodes with a damaged disk";
 
-    private readonly HashSet<string> _excuses = [];
-    private readonly HashSet<string> _omissions = [];
+    private readonly HashSet<string> _excuses = [with(StringComparer.Ordinal)];
+    private readonly HashSet<string> _omissions = [with(StringComparer.Ordinal)];
     private bool _hasChecked;
 
     /// <summary>What it is called in a violation.</summary>

@@ -20,7 +20,7 @@ internal sealed class StablePeriods(RunView view)
     private readonly List<StablePeriod> _all = IsOnePeriod(view.Plan) ? [new(TimeSpan.Zero, IsFirst: true)] : [];
 
     // The greatest clock that each group has stamped.
-    private readonly Dictionary<string, ulong> _clocks = [];
+    private readonly Dictionary<string, ulong> _clocks = [with(StringComparer.Ordinal)];
     private readonly List<Leader> _leaders = [];
     private bool _hasMergeEndedOne;
 

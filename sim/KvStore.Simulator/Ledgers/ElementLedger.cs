@@ -18,7 +18,7 @@ internal sealed class ElementLedger(ClientHistory history)
     private const char StreamEntryTag = '\xFF';
 
     private readonly Dictionary<long, ClientOperation> _pushers = [];
-    private readonly Dictionary<string, Placement> _byName = [];
+    private readonly Dictionary<string, Placement> _byName = [with(StringComparer.Ordinal)];
     private readonly Dictionary<long, Placement> _first = [];
     private readonly Dictionary<long, Placement> _last = [];
     private int _seen;

@@ -13,7 +13,7 @@ namespace KvStore.Simulator.Ledgers;
 /// </summary>
 internal sealed class Promises
 {
-    private readonly Dictionary<string, Written> _keys = [];
+    private readonly Dictionary<string, Written> _keys = [with(StringComparer.Ordinal)];
     private FlushVersions _flushes = FlushVersions.None;
 
     /// <summary>Of how many keys.</summary>

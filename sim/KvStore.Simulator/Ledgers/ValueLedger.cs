@@ -12,8 +12,8 @@ internal sealed class ValueLedger(ClientHistory history)
     private readonly Dictionary<long, ClientOperation> _writers = [];
     private readonly Dictionary<long, Written> _mutations = [];
     private readonly Dictionary<long, Written> _repeats = [];
-    private readonly Dictionary<string, long> _counted = [];
-    private readonly HashSet<string> _keys = [];
+    private readonly Dictionary<string, long> _counted = [with(StringComparer.Ordinal)];
+    private readonly HashSet<string> _keys = [with(StringComparer.Ordinal)];
     private int _seen;
 
     /// <summary>The operation that was to write this value; null where there was none.</summary>

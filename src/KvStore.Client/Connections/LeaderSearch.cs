@@ -28,7 +28,7 @@ internal sealed class LeaderSearch(KvClientOptions options, Endpoints endpoints)
     private long _cursorUsedAt;
 
     // The leaders of the last search, and the timestamps of that search and of the last refusal.
-    private HashSet<string> _sought = [];
+    private HashSet<string> _sought = [with(StringComparer.Ordinal)];
     private long? _searchedAt;
     private long? _refusedAt;
 
@@ -63,7 +63,7 @@ internal sealed class LeaderSearch(KvClientOptions options, Endpoints endpoints)
                 id ??= await IdAsync(current, cancellation).ConfigureAwait(false);
                 var leaders = await LeadersAsync(current, cancellation).ConfigureAwait(false);
                 if (leaders.Count == 0 || leaders.Contains(id))
-                    _sought = [];
+                    _sought = [with(StringComparer.Ordinal)];
                 else if (await SearchAsync(current.Endpoint, leaders, cancellation).ConfigureAwait(false) is { } found)
                     return found;
             }
@@ -92,7 +92,8 @@ internal sealed class LeaderSearch(KvClientOptions options, Endpoints endpoints)
     private static async Task<HashSet<string>> LeadersAsync(KvConnection node, CancellationToken cancellation)
     {
         var runs = await node.SendUntracedAsync(["KVCLUSTER", "SLOTS"], cancellation).ConfigureAwait(false);
-        return [.. runs.Items.Select(static run => KvCommands.Item(KvCommands.Item(run, 2), 2).ToString())];
+        return runs.Items.Select(static run => KvCommands.Item(KvCommands.Item(run, 2), 2).ToString())
+            .ToHashSet(StringComparer.Ordinal);
     }
 
     [SuppressMessage("Usage", "VSTHRD103", Justification = "DisposeAsync would wait for a silent node.")]

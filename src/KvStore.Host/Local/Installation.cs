@@ -26,7 +26,7 @@ internal sealed class Installation(string executable, string folder)
     {
         var kv = OperatingSystem.IsWindows() ? "kv.exe" : "kv";
         var installed = Path.Combine(Path.GetDirectoryName(Command[^1])!, kv);
-        // In a checkout, src/KvStore.Cli has the same bin/Release/net10.0 as src/KvStore.Host.
+        // In a checkout, src/KvStore.Cli has the same bin/Release/net11.0 as src/KvStore.Host.
         var built = Path.Combine(
             folder.Replace(Path.Combine(Project, "bin"), Path.Combine("KvStore.Cli", "bin"), StringComparison.Ordinal),
             kv);

@@ -21,7 +21,7 @@ internal sealed class DurationSamples : IDisposable
     private readonly Func<NodeStatus?> _status;
     private readonly Histogram<double> _commands;
     private readonly Histogram<double> _levels;
-    private readonly Dictionary<string, Told> _told = [];
+    private readonly Dictionary<string, Told> _told = [with(StringComparer.Ordinal)];
     private readonly ITimer _timer;
 
     public DurationSamples(Func<NodeStatus?> status, TimeProvider time)

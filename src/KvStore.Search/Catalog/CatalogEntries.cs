@@ -36,7 +36,8 @@ internal sealed class CatalogEntries
 
     public CatalogEntry? Find(string name) => _byName.GetValueOrDefault(name);
 
-    public IEnumerable<string> AliasesOf(string index) => _aliasesByTarget.GetValueOrDefault(index) ?? [];
+    public IEnumerable<string> AliasesOf(string index) =>
+        _aliasesByTarget.GetValueOrDefault(index) ?? [with(StringComparer.Ordinal)];
 
     public void Follow(DefinitionSet definitions, bool isDrafting)
     {

@@ -54,7 +54,9 @@ internal sealed class QueryOptions
         else if (reader.Take("LANGUAGE"))
             Language = reader.Next("LANGUAGE").ToLowerInvariant();
         else if (reader.Take("INFIELDS"))
-            InFields = reader.List("INFIELDS", SchemaParser.MaxFields) is [_, ..] names ? [.. names] : null;
+            InFields = reader.List("INFIELDS", SchemaParser.MaxFields) is [_, ..] names
+                ? [with(StringComparer.Ordinal), .. names]
+                : null;
         else if (reader.Take("SCORER"))
             _scorer = reader.Next("SCORER");
         else if (reader.Take("FORMAT"))

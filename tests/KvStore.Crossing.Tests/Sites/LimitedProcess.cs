@@ -11,7 +11,7 @@ internal sealed class LimitedProcess : ProductProcess
 {
     private static readonly TimeSpan WatchInterval = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>Such as <c>bin/Release/net10.0</c>.</summary>
+    /// <summary>Such as <c>bin/Release/net11.0</c>.</summary>
     private static readonly string OutputFolder = Path.GetRelativePath(
         Path.Combine(Repository.Root, "tests", "KvStore.Crossing.Tests"), AppContext.BaseDirectory);
 

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Net;
 using System.Net.Http.Headers;
-using System.Net.Http.Json;
 using System.Text;
 using KvStore.Core.Backup;
 using KvStore.Core.Replication.Messages;

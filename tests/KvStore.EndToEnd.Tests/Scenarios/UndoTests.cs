@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using KvStore.EndToEnd.Tests.Sharding;
 
 namespace KvStore.EndToEnd.Tests.Scenarios;

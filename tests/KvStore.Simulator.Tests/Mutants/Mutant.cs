@@ -25,7 +25,7 @@ internal sealed partial class Mutant
 
     /// <summary>kv-sim with all mutants, which the build of these tests has made.</summary>
     public static string Simulator { get; } =
-        Path.Combine(Root, "sim/KvStore.Simulator/bin/mutants/net10.0/kv-sim.dll");
+        Path.Combine(Root, "sim/KvStore.Simulator/bin/mutants/net11.0/kv-sim.dll");
 
     /// <summary>The names of all, in order.</summary>
     public static IReadOnlyList<string> Names { get; } =

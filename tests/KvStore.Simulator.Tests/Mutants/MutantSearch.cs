@@ -93,7 +93,7 @@ internal abstract record MutantSearch
             "dotnet",
             [
                 "vstest",
-                Path.Combine(Mutant.Root, "tests", project, "bin/mutants/net10.0", project + ".dll"),
+                Path.Combine(Mutant.Root, "tests", project, "bin/mutants/net11.0", project + ".dll"),
                 $"--TestCaseFilter:FullyQualifiedName={test}",
                 // Listing the cases of every theory takes longer than most stories.
                 "--",

@@ -38,7 +38,7 @@ class Node {
     const sets = Object.entries(settings).flatMap(pair => ["--set", pair.join("=")]);
     Object.assign(this, { name, folder: settings["kv.data-folder"], password: settings["kv.clients.password"] });
     this.#process = spawn(
-      `${process.env.KV_NODE_FOLDER ?? "src/KvStore.Host/bin/Release/net10.0"}/KvStore.Host`,
+      `${process.env.KV_NODE_FOLDER ?? "src/KvStore.Host/bin/Release/net11.0"}/KvStore.Host`,
       ["node", "--name", name, ...ports, ...sets, ...words]);
     this.exited = once(this.#process, "close").then(([code]) => code);
     for (const stream of [this.#process.stdout, this.#process.stderr])
@@ -62,7 +62,7 @@ class Node {
   /** Runs the command-line tool against this node, and returns its output. */
   async kv(...words) {
     const options = { timeout: patienceMs };
-    const path = "src/KvStore.Cli/bin/Release/net10.0/kv";
+    const path = "src/KvStore.Cli/bin/Release/net11.0/kv";
     return (await promisify(execFile)(path, [...words, "--at", this.gateway], options)).stdout;
   }
 

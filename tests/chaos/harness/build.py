@@ -11,7 +11,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[3]
 
 
 def output_of(project: str, checkout: pathlib.Path = ROOT) -> pathlib.Path:
-    return checkout / project / "bin/Release/net10.0"
+    return checkout / project / "bin/Release/net11.0"
 
 
 NODE_FOLDER = pathlib.Path(os.environ.get("KV_NODE_FOLDER") or output_of("src/KvStore.Host")).absolute()

@@ -30,7 +30,7 @@ internal sealed class AcknowledgedWritesSurvive(RunView view) : Invariant(view)
 {
     private readonly Dictionary<Machine, Holding> _holdings = [];
     private readonly Dictionary<IncarnationId, Account> _accounts = [];
-    private readonly Dictionary<string, VersionStamp> _taken = [];
+    private readonly Dictionary<string, VersionStamp> _taken = [with(StringComparer.Ordinal)];
     private readonly Promises _committed = new();
     private readonly List<Written> _flushes = [];
 

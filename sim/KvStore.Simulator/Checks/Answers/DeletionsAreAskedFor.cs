@@ -25,8 +25,8 @@ internal sealed class DeletionsAreAskedFor(RunView view) : Invariant(view)
     private readonly Dictionary<NodeProcess, long> _unasked = [];
 
     // By key: its writes that have a deadline. By name: its last committed deletion.
-    private readonly Dictionary<string, List<Written>> _expiring = [];
-    private readonly Dictionary<string, VersionStamp> _deleted = [];
+    private readonly Dictionary<string, List<Written>> _expiring = [with(StringComparer.Ordinal)];
+    private readonly Dictionary<string, VersionStamp> _deleted = [with(StringComparer.Ordinal)];
     private int _seen;
 
     public override string Name => "deletions are asked for";

@@ -19,8 +19,8 @@ namespace KvStore.Simulator.Checks.Answers;
 /// </summary>
 internal sealed class OneNodeIsLinearizable(RunView view) : Invariant(view)
 {
-    private readonly Dictionary<string, List<KeyCall>> _keys = [];
-    private readonly HashSet<string> _expiring = [];
+    private readonly Dictionary<string, List<KeyCall>> _keys = [with(StringComparer.Ordinal)];
+    private readonly HashSet<string> _expiring = [with(StringComparer.Ordinal)];
     private readonly List<StablePeriod> _periods = [new(TimeSpan.Zero, IsFirst: true)];
     private DiskPast? _disk;
     private bool _hasStarted;

@@ -22,7 +22,7 @@ internal sealed class ReturnsAreWhole(RunView view) : Invariant(view)
 
     private readonly Dictionary<Machine, Return> _returns = [];
     private readonly Dictionary<Machine, VersionVector> _applied = [];
-    private readonly Dictionary<string, List<Written>> _byKey = [];
+    private readonly Dictionary<string, List<Written>> _byKey = [with(StringComparer.Ordinal)];
 
     public override string Name => "returns are whole";
 

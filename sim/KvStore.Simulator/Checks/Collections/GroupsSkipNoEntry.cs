@@ -15,7 +15,7 @@ namespace KvStore.Simulator.Checks.Collections;
 /// </summary>
 internal sealed class GroupsSkipNoEntry(RunView view) : Invariant(view)
 {
-    private readonly HashSet<string> _delivered = [];
+    private readonly HashSet<string> _delivered = [with(StringComparer.Ordinal)];
     private readonly Dictionary<(string Key, string Id), int> _lostReplies = [];
     private readonly List<Reply> _answers = [];
     private string[]? _streams;

@@ -19,7 +19,7 @@ internal sealed class MovesKeepKeys(RunView view) : Invariant(view)
     private readonly HashSet<(ulong Lineage, long Attempt)> _committed = [];
 
     // By name: the greatest version that it had in a former group, and the map that moved it.
-    private readonly Dictionary<string, (VersionStamp Version, SlotMap Map)> _former = [];
+    private readonly Dictionary<string, (VersionStamp Version, SlotMap Map)> _former = [with(StringComparer.Ordinal)];
 
     public override string Name => "moves keep keys";
 

@@ -12,7 +12,7 @@ internal sealed class ListAppendChecker
     private readonly IReadOnlyList<ListTransaction> _history;
     private readonly DependencyGraph _graph;
     private readonly Dictionary<(string Key, string Element), Place> _appends = [];
-    private readonly Dictionary<string, IReadOnlyList<string>> _longest = [];
+    private readonly Dictionary<string, IReadOnlyList<string>> _longest = [with(StringComparer.Ordinal)];
     private readonly List<(Place Place, ListRead Read)> _reads = [];
     private string? _anomaly;
 

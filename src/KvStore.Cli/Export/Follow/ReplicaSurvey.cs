@@ -18,8 +18,11 @@ internal sealed class ReplicaSurvey
     private readonly HashSet<string> _answeredGroups = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, SyncState> _states = new(StringComparer.Ordinal);
 
-    private ReplicaSurvey(SourceNode source, IEnumerable<string> generations) =>
-        (_source, _groups) = (source, [.. generations.Select(static generation => generation.Split(':')[0])]);
+    private ReplicaSurvey(SourceNode source, IEnumerable<string> generations)
+    {
+        _source = source;
+        _groups = [with(StringComparer.Ordinal), .. generations.Select(static generation => generation.Split(':')[0])];
+    }
 
     /// <summary>Asks one node of each group, which is enough to learn of absent ones.</summary>
     /// <param name="source">Any node.</param>

@@ -22,7 +22,7 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
     private const long GoneMs = 60_000;
 
     // For each group of the map without a live node: since when, as far as this node has been the rebalancer.
-    private Dictionary<string, long> _silentSinceMs = [];
+    private Dictionary<string, long> _silentSinceMs = [with(StringComparer.Ordinal)];
     private long _lastStepMs;
     private (long Attempt, long SinceMs) _fence;
     private long _retryAtMs;

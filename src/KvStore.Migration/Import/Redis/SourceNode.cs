@@ -16,7 +16,7 @@ internal sealed class SourceNode : IDisposable
 
     private readonly NodeConnection _connection;
     private readonly TimeSpan _timeout;
-    private readonly HashSet<string> _unavailable = [];
+    private readonly HashSet<string> _unavailable = [with(StringComparer.Ordinal)];
     private string _role = "the source";
     private int _selected;
 

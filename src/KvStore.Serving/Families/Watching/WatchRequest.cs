@@ -36,7 +36,7 @@ internal sealed class WatchRequest(Replica replica, ClientSession session)
 
     private readonly long _beganMs = replica.ElapsedMs;
     private long _blockMs;
-    private Dictionary<string, WatchCursor> _given = [];
+    private Dictionary<string, WatchCursor> _given = [with(StringComparer.Ordinal)];
 
     public required byte[] Prefix { get; init; }
 

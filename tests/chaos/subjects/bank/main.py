@@ -21,7 +21,7 @@ from .cluster import Bank, Customer, history_of, request
 from .judges import Balance, lost, overlaps, surplus, wrong_balances
 
 ACCOUNTS = ("ann", "bob", "cai", "dee", "eve", "fay")
-BUILD = 'source "$0" && prepare_samples && sample build Bank && cp -r "$work/samples/Bank/bin/Release/net10.0" "$1"'
+BUILD = 'source "$0" && prepare_samples && sample build Bank && cp -r "$work/samples/Bank/bin/Release/net11.0" "$1"'
 BUILD_SECONDS = 1800
 # It has no customers, so it can save two snapshots of the same event.
 IDLE_ACCOUNT = "/accounts/idle"
