@@ -5,7 +5,8 @@ import http from "node:http";
 
 const require = createRequire(process.env.CLIENT_MODULES ? process.env.CLIENT_MODULES + "/" : import.meta.url);
 const { createClient } = require("redis");
-const { RedisStore: SessionStore } = require("connect-redis");
+// It exports only to `import`, which cannot be told where the modules are.
+const { RedisStore: SessionStore } = require("./node_modules/connect-redis/dist/connect-redis.js");
 const session = require("express-session");
 const { RateLimiterRedis } = require("rate-limiter-flexible");
 const { RedisStore: LimitStore } = require("rate-limit-redis");
