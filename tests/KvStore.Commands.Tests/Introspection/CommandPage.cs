@@ -139,7 +139,8 @@ internal static class CommandPage
             + "`linearizable` they are atomic despite failures.",
             "With `CONSISTENCY one` a command runs on the node that receives it, and the result is replicated. If two "
             + "nodes change a key concurrently, the later version wins everywhere.",
-            "EXPIRE and PERSIST write only the expiry, at every level.");
+            "EXPIRE and PERSIST write only the expiry, with "
+            + "[a few exceptions](../internals/decisions.md#expiry-is-an-entry).");
     }
 
     private static string Status(string name) =>
