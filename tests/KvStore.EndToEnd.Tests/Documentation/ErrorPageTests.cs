@@ -5,7 +5,7 @@ namespace KvStore.EndToEnd.Tests.Documentation;
 public sealed partial class ErrorPageTests
 {
     private const string NotApplied = "Yes";
-    private const string Permanent = "Yes, but it fails again until the cause is fixed";
+    private const string Permanent = "Yes, once the cause is fixed";
 
     private static readonly (string Code, string Meaning, string SafeToRetry)[] Codes =
     [
