@@ -4,6 +4,7 @@ import "./quick/advice.mjs";
 import "./quick/bytes.mjs";
 import "./quick/keys.mjs";
 import "./quick/members.mjs";
+import "./quick/streams.mjs";
 import "./quick/modules.mjs";
 import "./quick/search.mjs";
 import "./quick/commands.mjs";

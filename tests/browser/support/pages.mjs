@@ -72,6 +72,18 @@ export async function logIn(page, user, password) {
 /** The entries of the key list; each reads as name, expiry and type. */
 export const listedKeys = page => region(page, "Keys").getByRole("listitem");
 
+/** The texts of a table's cells, row by row, once the table is there. */
+export function rowsOf(scope, name) {
+  return scope.getByRole("group", { name, exact: true }).locator("tbody")
+    .evaluate(body => [...body.rows].map(row => [...row.cells].map(({ textContent }) => textContent)));
+}
+
+/** Confirms a deletion by pattern, once it has counted this number of keys. */
+export async function confirmDeletion(page, number) {
+  await textbox(page, "Type the number of keys to confirm").fill(number);
+  await button(page, new RegExp(`^Delete ${number} keys?$`)).click();
+}
+
 /** Selects a key by its shown name, and returns its panel when that has loaded. */
 export async function openKey(page, name) {
   await listedKeys(page).filter({ has: page.getByText(name, { exact: true }) }).getByRole("button").click();

@@ -73,7 +73,8 @@ internal static class KeyRoutes
             return;
         }
         var type = (await store.AskAsync("TYPE", key)).ToString();
-        var page = await ValuePage.ReadAsync(store, key, type, request.Text("cursor"), count) ?? throw NotFound();
+        var page = await ValuePage.ReadAsync(store, key, type, request.Text("cursor"), count, IsNewestFirst(request))
+            ?? throw NotFound();
         var ttl = TtlOf(await store.AskAsync("PTTL", key));
         var body = new OrderedDictionary<string, object?>(StringComparer.Ordinal)
         {
@@ -122,6 +123,13 @@ internal static class KeyRoutes
         var raw = Rank(RawType);
         return raw.Quality > 0 && raw.CompareTo(Rank("application/json")) > 0;
     }
+
+    private static bool IsNewestFirst(ApiRequest request) => request.Text("order") switch
+    {
+        null or "oldest" => false,
+        "newest" => true,
+        _ => throw ApiException.Invalid("order must be oldest or newest"),
+    };
 
     private static ApiException NotFound() => new("NOTFOUND", "no such key");
 

@@ -19,16 +19,19 @@ internal sealed record ValuePage(long Length, object? Value, string? Cursor)
     /// <summary>A table of what a module's value holds; null if it has none.</summary>
     public object? Contents { get; init; }
 
-    /// <summary>Reads about <paramref name="count"/> members; returns null if the key does not exist.</summary>
+    /// <summary>
+    /// Reads about <paramref name="count"/> members; returns null if the key does not exist. Only a stream heeds
+    /// <paramref name="isNewestFirst"/>.
+    /// </summary>
     public static async Task<ValuePage?> ReadAsync(
-        StoreConnection store, KvValue key, string type, string? cursor, long count) => type switch
+        StoreConnection store, KvValue key, string type, string? cursor, long count, bool isNewestFirst) => type switch
     {
         "string" => await StringAsync(store, key),
         "hash" => await ScanAsync(store, ["HLEN", key], ["HSCAN", key, cursor ?? "0", "COUNT", count], isPairs: true),
         "set" => await ScanAsync(store, ["SCARD", key], ["SSCAN", key, cursor ?? "0", "COUNT", count], isPairs: false),
         "list" => await RangeAsync(store, ["LLEN", key], ["LRANGE", key], [], cursor, count),
         "zset" => await RangeAsync(store, ["ZCARD", key], ["ZRANGE", key], ["WITHSCORES"], cursor, count),
-        "stream" => await StreamAsync(store, key, cursor, count),
+        "stream" => await StreamAsync(store, key, cursor, count, isNewestFirst),
         "ReJSON-RL" => Whole(await store.AskAsync("JSON.GET", key)),
         _ => ModuleRoutes.ViewOf(type) is { } view ? await ModuleRoutes.ReadAsync(store, key, view) : null,
     };
@@ -64,10 +67,12 @@ internal sealed record ValuePage(long Length, object? Value, string? Cursor)
         return new(total, page, end < total ? end.ToString(CultureInfo.InvariantCulture) : null);
     }
 
-    private static async Task<ValuePage> StreamAsync(StoreConnection store, KvValue key, string? cursor, long count)
+    private static async Task<ValuePage> StreamAsync(
+        StoreConnection store, KvValue key, string? cursor, long count, bool isNewestFirst)
     {
+        KvValue[] range = isNewestFirst ? ["XREVRANGE", key, cursor ?? "+", "-"] : ["XRANGE", key, cursor ?? "-", "+"];
         // The extra entry is the first of the next page.
-        var entries = (await store.AskAsync("XRANGE", key, cursor ?? "-", "+", "COUNT", count + 1)).Items;
+        var entries = (await store.AskAsync([.. range, "COUNT", count + 1])).Items;
         return new(
             (await store.AskAsync("XLEN", key)).Integer,
             entries.Take((int)count).Select(static e => new object[] { e.Items[0], e.Items[1].Items.Chunk(2) }),

@@ -6,6 +6,7 @@ import { count, duration, size } from "../lib/format.js";
 import { contents, lookUpForm } from "./contents.js";
 import { valueEditor } from "./editor.js";
 import { addMember, changeExpiry, changeMember, copyMember, deleteKey, removeMember } from "./edits.js";
+import { consumerGroups } from "./groups.js";
 import { Pager } from "./pager.js";
 import { seriesPlot } from "./plot.js";
 import { types } from "./types.js";
@@ -23,6 +24,7 @@ export function keyPanel(place, { onChanged, onClosed }) {
   const badge = h("span", { class: "badge accent" });
   const body = h("div", { class: "stack" }, empty("Loading"));
   const notice = h("span", { class: "good", role: "status" });
+  let order = "newest";
 
   const afterEdit = async (edit, text = "Saved.") => {
     fill(notice);
@@ -38,10 +40,15 @@ export function keyPanel(place, { onChanged, onClosed }) {
       onClosed();
     }
   };
-  const read = async (start, signal) => ({
-    start,
-    ...(await call("/key", { query: { name: place.key, db: place.db, cursor: start, count: pageSize }, signal })),
-  });
+  const read = async (start, signal) => {
+    const query = { name: place.key, db: place.db, cursor: start, count: pageSize, order };
+    return { start, ...(await call("/key", { query, signal })) };
+  };
+  const reorder = async wanted => {
+    order = wanted;
+    await pager.restart();
+    body.querySelector(".order [aria-pressed=true]")?.focus();
+  };
   const show = (page, buttons) => {
     const type = types.get(page.type);
     fill(badge, type.title);
@@ -51,6 +58,7 @@ export function keyPanel(place, { onChanged, onClosed }) {
       page.points?.length > 0 && seriesPlot(page),
       page.contents && contents(page.contents, type),
       type.lookUp && lookUpForm(place, type.lookUp),
+      page.type === "stream" && [consumerGroups(place), entriesTitle(order, reorder)],
       (type.rows ? members : valueForm)(place, page, type, afterEdit),
       buttons,
       versions(place),
@@ -92,6 +100,16 @@ function facts(place, { length, ttlMs }, type, afterEdit) {
     button("Change expiry", () => afterEdit(changeExpiry(place, ttlMs)), "quiet"),
     type.noun && type.add && button(`Add ${type.noun}`, () => afterEdit(addMember(place, type)), "quiet"),
   );
+}
+
+function entriesTitle(order, reorder) {
+  const choice = (value, text) =>
+    Object.assign(
+      button(text, () => reorder(value), "quiet"),
+      { ariaPressed: `${value === order}` },
+    );
+  const choices = h("div", { class: "buttons" }, choice("newest", "Newest first"), choice("oldest", "Oldest first"));
+  return h("div", { class: "buttons spread order" }, h("h3", {}, "Entries"), choices);
 }
 
 function valueForm(place, { value, length }, type, afterEdit) {

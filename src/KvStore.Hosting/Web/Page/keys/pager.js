@@ -18,6 +18,12 @@ export class Pager {
     this.#loading.abort();
   }
 
+  /** Goes back to the first page. */
+  restart() {
+    this.#cursors = [null];
+    return this.reload();
+  }
+
   /** Reads the current page again. `focus` names the button that had the focus. */
   async reload(focus) {
     this.stop();
