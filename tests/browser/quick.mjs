@@ -6,6 +6,8 @@ import "./quick/keys.mjs";
 import "./quick/members.mjs";
 import "./quick/streams.mjs";
 import "./quick/modules.mjs";
+import "./quick/memory.mjs";
+import "./quick/deletion.mjs";
 import "./quick/search.mjs";
 import "./quick/commands.mjs";
 import "./quick/backup.mjs";

@@ -46,6 +46,8 @@ export async function auditTour(test, look) {
     .config("SET", "slowlog-log-slower-than", 0)
     .set(long, `{"${long}":1}`, "EX", 9000).hset("hash", long, long).xadd("stream", "1-1", long, long)
     .config("SET", "slowlog-log-slower-than", 10_000)
+    .xgroup("CREATE", "stream", long, 0).xreadgroup("GROUP", long, long, "STREAMS", "stream", ">")
+    .select(1).mset(`${long}:a:1`, long, `${long}:b:1`, long, "plain", "v").select(0)
     .exec();
   const page = await openConsole(test, node, "overview");
   await adopt(page, look);
@@ -65,7 +67,7 @@ export async function auditTour(test, look) {
   await logIn(page, "default", password);
   await see(page, "Execution time");
   await check("overview");
-  for (const tour of [tourKeys, tourSearch, tourCommands, tourOperations])
+  for (const tour of [tourKeys, tourMemory, tourSearch, tourCommands, tourOperations])
     await tour(page, { check, checkDialog, long });
   assert.deepEqual(faults, []);
 }
@@ -78,12 +80,27 @@ async function tourKeys(page, { check, checkDialog, long }) {
   const dialogs = { [long]: ["Change expiry", "Delete"], hash: [/^Edit/, /^Remove/], stream: [/^View/] };
   for (const [key, buttons] of Object.entries(dialogs)) {
     await see(await openKey(page, key), "Digest");
+    if (key === "stream") {
+      await button(page, /^Inspect/).click();
+      await see(page, "Deliveries");
+    }
     await check(`key ${key}`);
     for (const name of buttons)
       await checkDialog(name);
     if (await button(page, /All keys/).isVisible())
       await button(page, /All keys/).click();
   }
+}
+
+async function tourMemory(page, { check, long }) {
+  await link(page, "Memory").click();
+  await page.getByRole("spinbutton", { name: "Database" }).fill("1");
+  await button(page, "Analyze").click();
+  await button(page, `${long}:`).click();
+  await check("memory");
+  await link(page, `Delete ${long}:`).click();
+  await see(page, "2 keys in database 1");
+  await check("deletion");
 }
 
 async function tourSearch(page, { check }) {

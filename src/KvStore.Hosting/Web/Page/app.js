@@ -5,10 +5,12 @@ import { button, h, setText } from "./lib/dom.js";
 import { duration } from "./lib/format.js";
 import { activityView } from "./commands/activity.js";
 import { commandsView } from "./commands/view.js";
+import { deletionView } from "./deletion/view.js";
 import { historyView } from "./history/view.js";
 import { loadModuleTypes } from "./keys/types.js";
 import { keysView } from "./keys/view.js";
 import { loginView, refusalView } from "./login.js";
+import { memoryView } from "./memory/view.js";
 import { operationsView } from "./operations/view.js";
 import { overviewView } from "./overview/view.js";
 import { searchView } from "./search/view.js";
@@ -17,6 +19,8 @@ import { searchView } from "./search/view.js";
 const views = new Map([
   ["overview", overviewView],
   ["keys", keysView],
+  ["delete", deletionView],
+  ["memory", memoryView],
   ["search", searchView],
   ["commands", commandsView],
   ["activity", activityView],

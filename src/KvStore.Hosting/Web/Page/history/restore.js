@@ -10,7 +10,7 @@ const modes = [
   ["replace", "Also delete new keys"],
 ];
 
-/** Returns the panel's `element`, and `preview(time, db)`, which fills these in and submits them. */
+/** Returns the panel's `element`, and `preview(time, db, pattern)`, which fills these in and submits them. */
 export function restorePanel(signal) {
   const until = h("input", { type: "text", required: true, size: 26, placeholder: "10 minutes ago" });
   const match = h("input", { type: "text", placeholder: "*" });
@@ -41,7 +41,8 @@ export function restorePanel(signal) {
   );
   return {
     element: panel("Restore to a moment", h("div", { class: "stack" }, inputs, outcome)),
-    preview(time, db) {
+    preview(time, db, pattern) {
+      match.value = pattern ?? "";
       database.value = db ?? "";
       until.value = time;
       until.focus();

@@ -2,6 +2,7 @@
 // return commands without the key. `guard` is a read and the reply that it must give for the row to be unchanged.
 import { call } from "../lib/api.js";
 import { areEqual, fromArray, name, preview } from "../lib/bytes.js";
+import { select } from "../lib/dom.js";
 import { moment } from "../lib/format.js";
 
 const renamed = (old, row, remove) => (areEqual(old[0], row[0]) ? [] : [[remove, old[0]]]);
@@ -97,6 +98,10 @@ export const types = new Map(
     },
   }),
 );
+
+/** A filter for a scan; its value is empty for any type. */
+export const typeSelect = selected =>
+  select([["", "any"], ...[...types].map(([value, { title }]) => [value, title])], selected);
 
 /** Adds the types of the node's modules. Their rows are figures that describe a value. */
 export async function loadModuleTypes() {

@@ -1,18 +1,18 @@
 // The key browser: a search, a page of keys, and the selected key.
 import { call } from "../lib/api.js";
 import { fromName, name } from "../lib/bytes.js";
-import { button, databaseInput, empty, field, fill, form, h, problem, select, submit } from "../lib/dom.js";
+import { button, databaseInput, empty, field, fill, form, h, problem, submit } from "../lib/dom.js";
 import { count, duration } from "../lib/format.js";
 import { createKey } from "./edits.js";
 import { keyPanel } from "./key.js";
 import { Pager } from "./pager.js";
-import { types } from "./types.js";
+import { typeSelect, types } from "./types.js";
 
 const pageSize = 50;
 
-/** A link that opens a key of database 0. */
-export const keyLink = key =>
-  h("a", { href: `#keys?${new URLSearchParams({ key: name(key) })}` }, name(key).slice(0, 300));
+/** A link that opens a key. */
+export const keyLink = (key, db = 0) =>
+  h("a", { href: `#keys?${new URLSearchParams({ key: name(key), db })}` }, name(key).slice(0, 300));
 
 export function keysView(parameters, signal) {
   const match = h("input", {
@@ -22,7 +22,7 @@ export function keysView(parameters, signal) {
     placeholder: "user:*",
     autocapitalize: "off",
   });
-  const type = select([["", "any"], ...[...types].map(([value, { title }]) => [value, title])], parameters.get("type"));
+  const type = typeSelect(parameters.get("type"));
   const db = databaseInput(parameters.get("db"));
   const list = h("section", { class: "panel", "aria-label": "Keys" });
   const detail = h("section", { class: "panel", "aria-label": "Selected key" });
@@ -61,6 +61,8 @@ export function keysView(parameters, signal) {
       open(created.key, created.db);
     }
   };
+  const openDeletion = () =>
+    (location.hash = `#delete?${new URLSearchParams({ match: match.value, type: type.value, db: db.value })}`);
 
   type.onchange = db.onchange = search;
   search();
@@ -72,6 +74,7 @@ export function keysView(parameters, signal) {
     field("Database", db),
     submit("Search"),
     button("New key", create),
+    button("Delete by pattern…", openDeletion),
   );
   controls.className = "panel search";
   return h("div", { class: "stack" }, controls, h("div", { class: "browser" }, list, detail));

@@ -64,6 +64,14 @@ export const name = bytes =>
 /** The reverse of `name`. */
 export const fromName = text => (/^".*"$/.test(text) && splitWords(text).length === 1 ? splitWords(text)[0] : text);
 
+/** The glob pattern for exactly the keys that start with these bytes. */
+export function prefixPattern(prefix) {
+  const [escape, star, ...others] = toArray("\\*?[]");
+  const special = new Set([escape, star, ...others]);
+  const escaped = [...toArray(prefix)].flatMap(byte => (special.has(byte) ? [escape, byte] : [byte]));
+  return fromArray(Uint8Array.from([...escaped, star]));
+}
+
 /** The start of a value on one line; binary values in hex. */
 export function preview(bytes, limit = 200) {
   const isBinary = typeof bytes !== "string" || /[^\P{Cc}\s]/u.test(bytes.slice(0, limit));

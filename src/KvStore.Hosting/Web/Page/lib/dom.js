@@ -62,6 +62,16 @@ export const state = (text, look) => h("span", { class: `state ${look}` }, text)
 export const panel = (title, ...children) =>
   h("section", { class: "panel", "aria-label": title }, h("h2", {}, title), children);
 
+/** A large number in a list of class `figures`. */
+export const figure = (title, value, note) =>
+  h(
+    "div",
+    { class: "panel" },
+    h("dt", {}, title),
+    h("dd", { class: "value" }, value),
+    h("dd", { class: "soft" }, note),
+  );
+
 /** A form that runs `action` once at a time, and shows the error that it throws. */
 export function form(action, ...children) {
   const outcome = h("div", { class: "outcome" });

@@ -1,5 +1,9 @@
 // Numbers, sizes and times, for people.
 const wholeNumbers = new Intl.NumberFormat("en");
+
+/** Enough for one key in a hundred million, as a percentage. */
+const maxDecimals = 6;
+
 const rounded = value => value.toFixed(value < 9.95 ? 1 : 0);
 
 export const whole = number => wholeNumbers.format(number);
@@ -11,6 +15,13 @@ export function size(bytes) {
   const unit = Math.min(units.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
   const value = bytes / 1024 ** unit;
   return `${value.toFixed(unit > 0 && value < 100 ? 1 : 0)} ${units[unit]}`;
+}
+
+/** A share from 0 to 1. It rounds to neither 0 % nor 100 %, which would claim "none" or "all". */
+export function percent(share) {
+  const margin = 100 * Math.min(share, 1 - share);
+  const decimals = margin > 0 && margin < 1 ? Math.min(maxDecimals, Math.ceil(-Math.log10(margin))) : 0;
+  return `${(100 * share).toFixed(decimals)} %`;
 }
 
 export function latency(microseconds) {

@@ -1,6 +1,6 @@
 // The overview: warnings, figures, groups and nodes, the slot map, and plots.
 import { cluster } from "../lib/cluster.js";
-import { button, empty, h, panel, table, update } from "../lib/dom.js";
+import { button, empty, figure, h, panel, table, update } from "../lib/dom.js";
 import { latency, size, whole } from "../lib/format.js";
 import { operations } from "../operations/catalog.js";
 import { watchLag } from "./lag.js";
@@ -8,7 +8,7 @@ import { plots } from "./plots.js";
 import { groupCards, slotMap } from "./topology.js";
 
 const links = new Map([
-  ["keys", ["#keys", "Browse keys"]],
+  ["keys", ["#memory", "Show memory by prefix"]],
   ["clients", ["#activity?tab=clients", "Show clients"]],
 ]);
 
@@ -50,14 +50,6 @@ function warning({ text, action, target }) {
 }
 
 function figuresOf({ commandsPerSecond, processed, data, capacity, clients, conflicts, group, groups }) {
-  const figure = (title, value, note) =>
-    h(
-      "div",
-      { class: "panel" },
-      h("dt", {}, title),
-      h("dd", { class: "value" }, value),
-      h("dd", { class: "soft" }, note),
-    );
   const capacityFigure = () =>
     figure(
       "Capacity used",
