@@ -3,8 +3,8 @@ using Microsoft.Extensions.Hosting;
 
 namespace KvStore.Hosting;
 
-/// <summary>Runs the node around all other hosted services. Its failure is that of a background service.</summary>
-internal sealed class NodeService(KvNode node, ServerClientMarker? serverClient = null)
+/// <summary>Runs the node around all other hosted services. Its failure stops the application.</summary>
+internal sealed class NodeService(KvNode node, IServiceProvider services, ServerClientMarker? serverClient = null)
     : BackgroundService, IHostedLifecycleService
 {
     public async Task StartingAsync(CancellationToken cancellationToken)
@@ -33,9 +33,9 @@ internal sealed class NodeService(KvNode node, ServerClientMarker? serverClient 
         {
             await node.Completion.WaitAsync(stoppingToken).ConfigureAwait(false);
         }
-        finally
+        catch (KvNodeException error)
         {
-            HostedNode.SetExitCodeIfFailed(node);
+            HostedNode.OnFailed(node, error, services);
         }
     }
 }

@@ -46,6 +46,9 @@ internal sealed class NodeMetrics : IDisposable
         {
             _text = new PrometheusText();
             _listener.RecordObservableInstruments();
+            // A released name, from when the runtime called this gauge a counter.
+            _text.Family("dotnet_thread_pool_queue_length_total", "counter", "An older name of the queue's length.");
+            _text.Sample("", ThreadPool.PendingWorkItemCount);
             var commands = _instruments.Status?.Commands;
             WriteDurations(
                 "command", "Command execution time, sampled.", commands?.Commands ?? []);
