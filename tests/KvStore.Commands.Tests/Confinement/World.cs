@@ -111,6 +111,12 @@ internal sealed class World : IChangeListener, ISearchHost, IDisposable
     void IChangeListener.OnChange(in Change change)
     {
         _intactTypes.Clear();
+        if (change.Database is { } flushed)
+        {
+            if (!_user.Owns(flushed, key: ""))
+                _trespass = $"all keys of database {flushed}";
+            return;
+        }
         if (change.AffectsAllKeys)
         {
             _trespass = "all keys";
