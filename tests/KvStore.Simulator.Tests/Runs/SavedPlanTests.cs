@@ -1,3 +1,5 @@
+using KvStore.Simulator.Commands;
+using KvStore.Simulator.Coverage;
 using KvStore.Simulator.Faults;
 using KvStore.Simulator.Plans;
 using KvStore.Simulator.Runs;
@@ -5,7 +7,7 @@ using KvStore.Simulator.Runs;
 namespace KvStore.Simulator.Tests.Runs;
 
 /// <summary>
-/// Replays the plans in <c>SavedPlans</c>. Each once failed, and is named after what must happen. Each folder has its
+/// Replays the plans in <c>SavedPlans</c>. Most once failed, and are named after what must happen. Each folder has its
 /// own class, because xUnit runs only classes in parallel.
 /// </summary>
 public static class SavedPlanTests
@@ -66,6 +68,26 @@ public static class SavedPlanTests
         [InlineData("a-late-renewal-keeps-a-value-whose-read-has-failed.plan")]
         public void A_failed_read_of_a_cold_value_loses_nothing(string file) =>
             Simulation.Run(PlanFile.Read(Path.Combine(Folder, file))).Violation.ShouldBeNull();
+    }
+
+    /// <summary>Plans that reach states which few seeds do.</summary>
+    [Trait("Category", "Gate")]
+    public sealed class Coverage
+    {
+        [Theory]
+        [InlineData("cold-values-at-level-one.plan")]
+        [InlineData("cold-values-at-level-linearizable.plan")]
+        public void Cold_values_are_read_and_repaired_under_faults(string file)
+        {
+            var result = Simulation.Run(PlanFile.Read(Path.Combine(Folder, "Coverage", file)));
+            var summary = new SweepSummary();
+            summary.Add(result);
+
+            result.Violation.ShouldBeNull();
+            summary.Judgements.Shortfalls(JudgementTable.DefaultMinPercent, minExcusedRuns: 1).ShouldBeEmpty();
+            foreach (var target in CoverageTargets.Cold)
+                result.Coverage.Of(target.Name).ShouldBeGreaterThan(0, target.Name);
+        }
     }
 
     /// <summary>Known faults of a failover. Move a plan to <c>Safety</c> when its fault is mended.</summary>

@@ -1,7 +1,6 @@
 using System.Globalization;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Simulator.Commands;
-using KvStore.Simulator.Coverage;
 using KvStore.Simulator.Plans;
 using KvStore.Simulator.Runs;
 
@@ -57,27 +56,6 @@ public sealed class SeedTests
     [Trait("Category", "Gate")]
     public void Sketches_and_time_series_are_linearizable() => PassWithModules(
         static plan => ConsensusPlan.Of(LeaderPlan.Of(plan), ConsistencyLevel.Linearizable), " --linearizable");
-
-    [Theory]
-    [Trait("Category", "Gate")]
-    [InlineData(51, false)]
-    [InlineData(14, true)]
-    public void Cold_values_are_read_and_repaired_under_faults(long seed, bool isLinearizable)
-    {
-        var plan = PlanGenerator.Draw(seed);
-        plan = plan with { Workload = plan.Workload with { Clients = 4, Think = TimeSpan.FromMilliseconds(60) } };
-        if (isLinearizable)
-            plan = ConsensusPlan.Of(LeaderPlan.Of(plan), ConsistencyLevel.Linearizable);
-        var cold = new ColdPlan { Limits = [1, 600], BadReads = 0.05, FaultInterval = TimeSpan.FromSeconds(0.5) };
-
-        var hits = Pass(
-            new SweepSettings(seed, Count: 1, Limit: null, Jobs: 1, StopsAtFirst: false),
-            _ => ColdPlan.Of(BulkPlan.Of(plan)) with { Cold = cold },
-            " --cold").Coverage;
-
-        foreach (var target in CoverageTargets.Cold)
-            hits.Of(target.Name).ShouldBeGreaterThan(0, target.Name);
-    }
 
     [Fact]
     public void Seeds_at_level_leader_pass() => Pass(Sweep, WithLeader, " --leader");
@@ -173,7 +151,7 @@ public sealed class SeedTests
 
     private static void Pass(SweepSettings settings) => Pass(settings, PlanGenerator.Draw, "");
 
-    private static SweepSummary Pass(SweepSettings settings, Func<long, RunPlan> draw, string options)
+    private static void Pass(SweepSettings settings, Func<long, RunPlan> draw, string options)
     {
         using var failed = new StringWriter(CultureInfo.InvariantCulture);
         var summary = new SweepSummary();
@@ -191,7 +169,6 @@ public sealed class SeedTests
         summary.Judgements.Shortfalls(JudgementTable.DefaultMinPercent, minExcusedRuns: 1).ShouldBeEmpty();
         ((long?)summary.Seeds).ShouldBe(settings.Count);
         summary.Operations.ShouldBeGreaterThan(0);
-        return summary;
     }
 
     private static long? Number(string variable) =>
