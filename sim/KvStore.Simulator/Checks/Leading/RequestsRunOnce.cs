@@ -1,4 +1,5 @@
 using KvStore.Simulator.Clients;
+using KvStore.Simulator.Clients.Generators;
 using KvStore.Simulator.Ledgers;
 using KvStore.Simulator.Linearizability;
 
@@ -13,8 +14,8 @@ namespace KvStore.Simulator.Checks.Leading;
 /// </summary>
 internal sealed class RequestsRunOnce(RunView view) : Invariant(view)
 {
-    // The commands on deadlines that may still run.
-    private readonly HashSet<ClientOperation> _renewals = [];
+    // The commands on deadlines that may still run, and their keys.
+    private readonly Dictionary<ClientOperation, string> _renewals = [];
 
     public override string Name => "requests run once";
 
@@ -22,9 +23,10 @@ internal sealed class RequestsRunOnce(RunView view) : Invariant(view)
 
     public override void OnCalled(ClientOperation operation)
     {
-        if (operation.Arguments is ["EXPIRE" or "PEXPIRE" or "EXPIREAT" or "PEXPIREAT" or "PERSIST", _, ..]
+        var command = DatabaseCommands.Unwrap(operation.Arguments);
+        if (command is ["EXPIRE" or "PEXPIRE" or "EXPIREAT" or "PEXPIREAT" or "PERSIST", _, ..]
             or ["HPEXPIRE" or "HPERSIST", _, ..])
-            _renewals.Add(operation);
+            _renewals[operation] = command[1];
     }
 
     public override void OnReturned(ClientOperation operation)
@@ -48,7 +50,7 @@ internal sealed class RequestsRunOnce(RunView view) : Invariant(view)
             return;
         if (writer.Reply is null && View.Boundaries.IsBeyond(first))
             View.Values.Replace(number, written);
-        else if (_renewals.Any(renewal => renewal.Arguments[1] == Covering.KeyOf(written.Key)))
+        else if (_renewals.ContainsValue(Covering.KeyOf(written.Key)))
             Omit("writes that a renewal may have repeated");
         else if (MayRunAgain(writer))
             View.Values.AddRepeat(number, written);

@@ -17,6 +17,9 @@ internal static class DatabaseCommands
     public static string[] Draw(Ingredients of) =>
         ["EVAL", InDatabase, "0", Databases[of.Below(Databases.Length)], .. DrawCall(of)];
 
+    /// <summary>The command that one of these runs in its database; any other command as it is.</summary>
+    public static string[] Unwrap(string[] command) => command is [_, InDatabase, _, _, .. var call] ? call : command;
+
     /// <summary>The storage key and the value that a command writes, if it is one of these.</summary>
     public static (string Key, string Value)? WriteOf(string[] command)
     {
