@@ -59,7 +59,7 @@ public sealed class WatchResumeTests
     }
 
     private static WatchCursor CursorOf(Replica replica) =>
-        replica.Watches.Begin(replica.Watches.Mark(), end: default, database: 0, lists: false);
+        replica.Watches.Begin(replica.Watches.Mark(), end: default, lists: false);
 
     private static Replica RestartFromSnapshot(ReplicaCluster cluster, Replica replica)
     {

@@ -35,6 +35,22 @@ public sealed class WatchTests
     }
 
     [Fact]
+    public async Task A_cursor_is_valid_in_another_database_until_that_is_flushed()
+    {
+        await using var cluster = await KvTestCluster.StartAsync(nodes: 1);
+        var kv = cluster.Client;
+        await RunAsync(kv, "FLUSHDB");
+        await using var other = new KvClient($"{cluster.ConnectionString},db=1");
+        var cursor = await BeginAsync(other);
+
+        await RunAsync(kv, "SET a:1 x");
+        KeysOf(await RunAsync(kv, $"KVWATCH a: {cursor} BLOCK 9000")).ShouldBe(["a:1"]);
+
+        await RunAsync(kv, "FLUSHDB");
+        (await ErrorAsync(kv, $"KVWATCH a: {cursor} BLOCK 9000")).ShouldStartWith("FLUSHED");
+    }
+
+    [Fact]
     public async Task Only_a_flush_of_its_own_database_ends_a_cursor()
     {
         await using var cluster = await KvTestCluster.StartAsync(nodes: 1);

@@ -10,19 +10,25 @@ namespace KvStore.Core.Replication.Watching;
 public readonly record struct MutationRange(IncarnationId Origin, long First, long Last);
 
 /// <summary>
-/// The whole state of a watch in one group. The client keeps it.
+/// The whole state of a watch in one group. The client keeps it, and may use it in any database.
 /// <code>
 /// cursor = Base64Url of: format:1 reported seen flush:8 node:8 next:16 skip:4 listing:1 listed:8
 ///                        search:16 count:2 { origin:8 first:8 last:8 }
+///                        in format 2 also: count:2 { database:2 flush:8 }
 /// </code>
 /// </summary>
 /// <param name="Reported">The keys of these mutations have been reported.</param>
 /// <param name="Seen">The writes that the reports may have shown.</param>
-/// <param name="FlushClock">The clock of the last flush of its database before the watch began.</param>
+/// <param name="FlushClock">The clock of the last flush of all databases before the watch began.</param>
 public sealed record WatchCursor(VersionVector Reported, SessionToken Seen, ulong FlushClock)
 {
     private const byte Format = 1;
+    private const byte FormatWithDatabases = 2;
     private const int RangeBytes = 24;
+    private const int FlushBytes = 10;
+
+    /// <summary>The clocks of the flushes of single databases between that flush and the watch's beginning.</summary>
+    public IReadOnlyList<(int Database, ulong Clock)> DatabaseFlushes { get; init; } = [];
 
     /// <summary>The only process on which the positions below are valid.</summary>
     public IncarnationId Node { get; init; }
@@ -48,7 +54,8 @@ public sealed record WatchCursor(VersionVector Reported, SessionToken Seen, ulon
         try
         {
             var from = new ByteReader(Base64Url.DecodeFromChars(text), "watch cursor");
-            if (from.Byte() != Format)
+            var format = from.Byte();
+            if (format is not (Format or FormatWithDatabases))
                 return null;
             var reported = from.Vector();
             if (SessionToken.Parse(from.Block().Span) is not { } seen)
@@ -64,8 +71,11 @@ public sealed record WatchCursor(VersionVector Reported, SessionToken Seen, ulon
             var sought = new MutationRange[from.ShortCount(RangeBytes)];
             for (var i = 0; i < sought.Length; i++)
                 sought[i] = new(from.Incarnation(), from.Number(), from.Number());
+            var flushes = new (int, ulong)[format == Format ? 0 : from.ShortCount(FlushBytes)];
+            for (var i = 0; i < flushes.Length; i++)
+                flushes[i] = (from.UInt16(), from.UInt64());
             from.End();
-            return cursor with { Sought = sought };
+            return cursor with { Sought = sought, DatabaseFlushes = flushes };
         }
         catch (FormatException)
         {
@@ -73,11 +83,16 @@ public sealed record WatchCursor(VersionVector Reported, SessionToken Seen, ulon
         }
     }
 
+    /// <summary>The clock of a database's last flush before the watch began.</summary>
+    public ulong FlushClockOf(int database) =>
+        DatabaseFlushes.Where(flush => flush.Database == database).Select(static flush => flush.Clock)
+            .FirstOrDefault(FlushClock);
+
     /// <inheritdoc/>
     public override string ToString()
     {
         var to = new ByteWriter();
-        to.Byte(Format);
+        to.Byte(DatabaseFlushes.Count == 0 ? Format : FormatWithDatabases);
         to.Vector(Reported);
         to.Block(System.Text.Encoding.ASCII.GetBytes(Seen.ToString()));
         to.UInt64(FlushClock);
@@ -95,6 +110,13 @@ public sealed record WatchCursor(VersionVector Reported, SessionToken Seen, ulon
             to.Incarnation(origin);
             to.Int64(first);
             to.Int64(last);
+        }
+        if (DatabaseFlushes.Count > 0)
+            to.UInt16(DatabaseFlushes.Count);
+        foreach (var (database, clock) in DatabaseFlushes)
+        {
+            to.UInt16(database);
+            to.UInt64(clock);
         }
         return Base64Url.EncodeToString(to.Bytes);
     }

@@ -8,7 +8,7 @@ namespace KvStore.Core.Replication.Watching;
 //
 // The client keeps all state, as one WatchCursor for each group. Three parts of it are valid on any replica: a version
 // vector of the mutations whose keys have been reported, a session token of the writes that replies may have shown, so
-// that no key goes back, and the version of the last flush. Its log position and scan cursor are valid only in one
+// that no key goes back, and the clocks of the last flushes. Its log position and scan cursor are valid only in one
 // process, where they save a search.
 //
 // A WatchScan reads 1 MiB of the log on the disk's thread. It reads written records before they are synced, because a
@@ -82,9 +82,15 @@ public sealed class Watches
     }
 
     /// <summary>A cursor that follows the log from its end, which has all of the mark.</summary>
-    public WatchCursor Begin(WatchMark mark, LogPosition end, int database, bool lists) =>
-        new(mark.IsWhole ? mark.Applied : VersionVector.Empty, Seen(), _contents.Keyspace.Flushes.Of(database).Clock)
+    public WatchCursor Begin(WatchMark mark, LogPosition end, bool lists) =>
+        new(mark.IsWhole ? mark.Applied : VersionVector.Empty, Seen(), _contents.Keyspace.Flushes.OfAll.Clock)
         {
+            DatabaseFlushes =
+            [
+                .. from flush in _contents.Keyspace.Flushes.Bounds
+                   where flush.Database is not null
+                   select (flush.Database.GetValueOrDefault(), flush.Version.Clock),
+            ],
             Node = _context.Identity.Incarnation,
             Next = end,
             Listing = lists ? 0 : null,

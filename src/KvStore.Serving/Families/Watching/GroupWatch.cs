@@ -101,7 +101,7 @@ internal sealed class GroupWatch(WatchRequest request, Replica replica, IWatchLo
         var (mark, items, _) = _goal.Value;
         if (log.Written < items || log.End == default)
             return Await(ref context, () => log.Written >= items && log.End != default);
-        _cursor ??= replica.Watches.Begin(mark, log.End, context.Session.Database, request.Lists);
+        _cursor ??= replica.Watches.Begin(mark, log.End, request.Lists);
         if (request.Asked.Count > 0)
             return Report(ref context, request.Asked, isAtEnd: false);
         var names = new WatchedNames(context.Session.Database, request.Prefix);
@@ -131,7 +131,8 @@ internal sealed class GroupWatch(WatchRequest request, Replica replica, IWatchLo
     private WatchPage? Report(
         ref CommandContext context, IReadOnlyCollection<byte[]> keys, bool isAtEnd, bool isList = false)
     {
-        if (_cursor!.FlushClock != replica.Data.Flushes.Of(context.Session.Database).Clock)
+        var database = context.Session.Database;
+        if (_cursor!.FlushClockOf(database) != replica.Data.Flushes.Of(database).Clock)
             return Fail(ref context, "FLUSHED the keys were flushed after this cursor; start again with cursor 0");
         isAtEnd &= _cursor.Listing is null;
         var (isDrained, events) = (isAtEnd && _goal is { IsDrained: true }, new List<WatchEvent>());

@@ -50,7 +50,7 @@ public sealed class SessionRestartTests
         Roll(cluster, hasOldSnapshots);
         Roll(cluster, hasOldSnapshots);
         var watches = cluster.Replicas[0].Watches;
-        var cursor = watches.Begin(watches.Mark(), end: default, database: 0, lists: false);
+        var cursor = watches.Begin(watches.Mark(), end: default, lists: false);
 
         Write(cluster);
         Roll(cluster, hasOldSnapshots: false);
