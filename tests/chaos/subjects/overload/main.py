@@ -31,6 +31,8 @@ COMMANDS = 600_000
 # The fewest clients that reach this share of the peak rate saturate the cluster.
 SATURATED_SHARE = 0.9
 SLOWDOWN_GOAL = 1.25
+# Up to this many saturated nodes on a core keep their leaders.
+NODES_PER_CORE = 2
 LIGHT_PAUSE_GOAL_SECONDS = 1
 JOIN_GOAL_SECONDS = 60
 SCENARIOS = Scenarios()
@@ -38,7 +40,11 @@ overload = SCENARIOS.add
 
 
 def endures(
-    cluster: Cluster, load: Load, work: Iterator[Verdict], goal: float = LIGHT_PAUSE_GOAL_SECONDS
+    cluster: Cluster,
+    load: Load,
+    work: Iterator[Verdict],
+    goal: float = LIGHT_PAUSE_GOAL_SECONDS,
+    may_hand_over: bool = False,
 ) -> Iterator[Verdict]:
     """Judges the nodes and their light clients while some work is done."""
 
@@ -51,7 +57,8 @@ def endures(
     yield cluster.running() == cluster.hosts, f"running: {names(cluster.running())}"
     peak = cluster.peak_bytes()
     yield peak < heavy.MEMORY_BYTES, f"peak {peak >> 20} MiB"
-    yield leader_changes() == before, f"{leader_changes() - before} changes of a node's leader"
+    changes = leader_changes() - before
+    yield changes == 0 or may_hand_over, f"{changes} changes of a node's leader"
     errors = sum(bool(call.error) for client in load.clients for call in client.calls if call.end >= since)
     repeated = load.repeated_numbers(LeaderCounter) + load.repeated_numbers(Counter)
     yield errors + repeated == 0, f"{errors} errors, {repeated} repeated numbers"
@@ -146,7 +153,9 @@ def many_clients(cluster: Cluster, load: Load) -> Iterator[Verdict]:
         slowdown = peak / rate(10 * enough)
         yield measured(f"10 x {enough} clients a node divide {peak:.0f}/s by", slowdown, SLOWDOWN_GOAL, "x")
 
-    return endures(cluster, load, compare())
+    # A leader that gets too little of a core is slow, and should hand over. No client may get an error from that.
+    shares_cores = len(cluster.hosts) > NODES_PER_CORE * len(os.sched_getaffinity(0))
+    return endures(cluster, load, compare(), may_hand_over=shares_cores)
 
 
 @overload()
