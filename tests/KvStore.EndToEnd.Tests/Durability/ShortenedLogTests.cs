@@ -53,13 +53,7 @@ public sealed class ShortenedLogTests
         }
 
         foreach (var damaged in cluster.Nodes.Take(2))
-        {
-            await damaged.UntilLoggedAsync("Intact voters: 1 of 3");
-            (await third.AskAsync("GET n")).ShouldContain("NOQUORUM");
-            (await KvAsync(third, exitCode: 1, "doctor")).ShouldMatch($@"kv doctor --at \S+:{damaged.GatewayPort}");
-            (await KvAsync(damaged, exitCode: 1, "doctor")).ShouldMatch($@"kv keep --at \S+:{damaged.GatewayPort}");
-            await KvAsync(damaged, exitCode: 0, "keep", "--yes");
-        }
+            await damaged.UntilLoggedAsync("the data folder was repaired from the peers");
 
         await UntilCounterIsAsync(third, 300);
         (await third.AskAsync(Lock)).ShouldBe("(nil)");
@@ -87,7 +81,9 @@ public sealed class ShortenedLogTests
     {
         await using var cluster = await StartAsync();
         var folder = LogFiles.Of(cluster.Nodes[1]).Folder;
-        var copy = Directory.GetFiles(folder, "*.kvl").Select(static path => (path, File.ReadAllBytes(path))).ToList();
+        // The newer marker would show that the log is too short.
+        string[] files = [.. Directory.GetFiles(folder, "current*"), .. Directory.GetFiles(folder, "*.kvl")];
+        var copy = files.Select(static path => (path, File.ReadAllBytes(path))).ToList();
         await CommitWithoutThirdAsync(cluster);
         foreach (var (path, bytes) in copy)
             await File.WriteAllBytesAsync(path, bytes);
