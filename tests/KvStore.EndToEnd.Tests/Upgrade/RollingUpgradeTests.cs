@@ -20,11 +20,17 @@ public sealed class RollingUpgradeTests
 
     private readonly LevelLoad _load = new();
 
-    [Fact]
-    public async Task A_cluster_of_the_last_release_is_upgraded_under_load_without_an_error_or_a_loss()
+    [Theory]
+    [InlineData(null, "off", "on")]
+    [InlineData("on", "on", "on")]
+    [InlineData("off", "off", "off")]
+    public async Task A_cluster_of_the_last_release_is_upgraded_under_load_without_an_error_or_a_loss(
+        string? waitForCopy, string stateBefore, string stateAfter)
     {
-        await using var cluster =
-            await ClusterUnderTest.StartOfAsync(await BuildAsync(New), 3, "--set", "kv.consistency.voters=3");
+        string[] setting = waitForCopy is null ? [] : ["--set", $"kv.consistency.wait-for-copy={waitForCopy}"];
+        await using var cluster = await ClusterUnderTest.StartOfAsync(
+            await BuildAsync(New), 3, ["--set", "kv.consistency.voters=3", .. setting]);
+        await UntilAllReportAsync(cluster, "wait_for_copy", stateBefore);
         var leader = cluster.Nodes.ToList().IndexOf(await cluster.UntilOneLeaderAsync());
 
         for (var i = 0; i < 3; i++)
@@ -32,6 +38,7 @@ public sealed class RollingUpgradeTests
         await _load.DuringAsync(cluster.Nodes, [.. Levels, "all"], () => UntilActiveAsync(cluster, New));
 
         await _load.ShouldBeStoredAsync(cluster);
+        await UntilAllReportAsync(cluster, "wait_for_copy", stateAfter);
     }
 
     [Fact]
@@ -105,13 +112,16 @@ public sealed class RollingUpgradeTests
         return output[0].Trim();
     }
 
-    private static async Task UntilActiveAsync(ClusterUnderTest cluster, int version)
+    private static Task UntilActiveAsync(ClusterUnderTest cluster, int version) =>
+        UntilAllReportAsync(cluster, "protocol_active", $"{version}");
+
+    private static async Task UntilAllReportAsync(ClusterUnderTest cluster, string infoField, string value)
     {
         foreach (var node in cluster.Nodes)
         {
             await Eventually.AreTrueAsync(
-                async () => (await node.InfoAsync())["protocol_active"] == $"{version}",
-                () => $"{node.Name} does not use protocol {version}:\n{node.Output}");
+                async () => (await node.InfoAsync())[infoField] == value,
+                () => $"{node.Name} does not report {infoField}:{value}:\n{node.Output}");
         }
     }
 
