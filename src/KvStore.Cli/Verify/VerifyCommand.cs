@@ -13,9 +13,6 @@ namespace KvStore.Cli.Verify;
 /// </summary>
 internal sealed class VerifyCommand(CommandLine line, Terminal terminal)
 {
-    /// <summary>How often it looks before it gives up: writes to the same slots may go on for ever.</summary>
-    private const int Looks = 10;
-
     /// <summary>Differing slots whose keys are listed. Who has more wants a repair and not a list.</summary>
     private const int SlotsListed = 3;
 
@@ -99,13 +96,12 @@ internal sealed class VerifyCommand(CommandLine line, Terminal terminal)
         using var progress = new Progress(terminal);
         try
         {
-            for (var look = 1; look <= Looks; look++)
+            comparison.Add(await LookAsync(nodes));
+            while (!comparison.IsOver)
             {
-                comparison.Add(await LookAsync(nodes));
-                if (comparison.IsIdentical || (comparison.Differing.Count > 0 && !MayBeCollecting(nodes)))
-                    break;
                 progress.Show($"{comparison.Open} slots differ; checking again");
                 await terminal.Pause(BetweenLooks);
+                comparison.Add(await LookAsync(nodes));
             }
             progress.Clear();
             report.Verdict = comparison.IsIdentical ? Verdict.Identical
@@ -121,11 +117,6 @@ internal sealed class VerifyCommand(CommandLine line, Terminal terminal)
             report.Problem = error.Message;
         }
     }
-
-    // Nodes collect the same tombstones a few seconds apart.
-    private static bool MayBeCollecting(List<VerifiedNode> nodes) =>
-        nodes.TrueForAll(node => node.Digest!.Number("keys") == nodes[0].Digest!.Number("keys"))
-        && nodes.Exists(node => node.Digest!.Number("entries") != nodes[0].Digest!.Number("entries"));
 
     private async Task<IReadOnlyDictionary<int, string[]>> LookAsync(List<VerifiedNode> nodes)
     {

@@ -15,11 +15,28 @@ public sealed class SlotComparisonTests
     }
 
     [Fact]
-    public void A_slot_that_differs_in_the_same_way_twice_differs()
+    public void A_slot_that_keeps_differing_in_the_same_way_differs()
     {
-        _comparison.Add(Look((5, "a", "b"), (3, "x", "y"), (9, "p", "q")));
-        _comparison.Add(Look((5, "a", "b"), (3, "x", "z"), (9, "p", "q")));
+        LookUntilOver(static look => Look((5, "a", "b"), (3, "x", $"{look}"), (9, "p", "q"))).ShouldBe(10);
         _comparison.Differing.ShouldBe([5, 9]);
+    }
+
+    [Fact]
+    public void A_slot_that_was_the_same_once_is_not_counted_beside_one_that_differs()
+    {
+        LookUntilOver(static look => look == 0 ? Look((5, "a", "b")) : Look((5, "a", "b"), (7, "n", "m")));
+        _comparison.Differing.ShouldBe([5]);
+    }
+
+    [Theory]
+    [InlineData(40, 41, true)]
+    [InlineData(1000, 120, false)]
+    public void Slots_that_settle_one_by_one_are_awaited_up_to_a_limit(int slots, int looks, bool isIdentical)
+    {
+        LookUntilOver(look => Look([.. Enumerable.Range(look, slots - look).Select(static slot => (slot, "a", "b"))]))
+            .ShouldBe(looks);
+        _comparison.IsIdentical.ShouldBe(isIdentical);
+        _comparison.Differing.ShouldBeEmpty();
     }
 
     [Fact]
@@ -36,10 +53,17 @@ public sealed class SlotComparisonTests
     [Fact]
     public void A_slot_that_changes_from_look_to_look_stays_open()
     {
-        for (var look = 0; look < 5; look++)
-            _comparison.Add(Look((5, $"a{look}", $"b{look}")));
+        LookUntilOver(static look => Look((5, $"a{look}", $"b{look}")));
         _comparison.IsIdentical.ShouldBeFalse();
         _comparison.Differing.ShouldBeEmpty();
+    }
+
+    private int LookUntilOver(Func<int, Dictionary<int, string[]>> look)
+    {
+        var looks = 0;
+        while (!_comparison.IsOver)
+            _comparison.Add(look(looks++));
+        return looks;
     }
 
     private static Dictionary<int, string[]> Look(params (int Slot, string First, string Second)[] unequal) =>

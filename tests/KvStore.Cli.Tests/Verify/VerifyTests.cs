@@ -107,10 +107,14 @@ public sealed class VerifyTests : IDisposable
         _kv.Output.ShouldEndWith("identical\n");
     }
 
-    [Fact]
-    public async Task Tombstones_that_differ_for_a_few_looks_are_no_difference()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Tombstones_that_differ_for_a_few_looks_are_no_difference(bool keyCountsDiffer)
     {
         var pauses = 0;
+        if (keyCountsDiffer)
+            _first.Replica.Writes.Set("b"u8, "v"u8);
         _first.Replica.Writes.Set("a"u8, "v"u8);
         _first.Replica.Writes.Delete("a"u8);
         _kv.OnPause = () =>
@@ -130,7 +134,7 @@ public sealed class VerifyTests : IDisposable
         (await RunAsync(Verify)).ShouldBe(ExitCode.ErrorReply);
         _kv.Output.ShouldEndWith(
             "can't tell: the same slots kept changing during the check; try again when there are fewer writes\n");
-        writes.ShouldBe(10);
+        writes.ShouldBe(9);
     }
 
     [Fact]
