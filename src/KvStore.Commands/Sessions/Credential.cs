@@ -88,6 +88,10 @@ public sealed class Credential
     public bool? IsKnown(ReadOnlySpan<byte> password) =>
         _known is { } known ? CryptographicOperations.FixedTimeEquals(known, Key(password)) : null;
 
+    /// <summary>Whether both are for one password; false until this process has seen the password of each.</summary>
+    public bool IsKnownToEqual(Credential other) =>
+        _known is { } known && CryptographicOperations.FixedTimeEquals(known, other?._known);
+
     /// <summary>Tells a password right or wrong, which may take a tenth of a second. Called on any thread.</summary>
     public bool Verify(ReadOnlySpan<byte> password)
     {

@@ -13,8 +13,8 @@ internal sealed class NodeUsers
 {
     private static readonly Concern ReplacedDefault = new(
         UsersFileCheck.Name,
-        "a command has changed the user default, so the one in kv.clients applies only while the node loads",
-        "put the new password in the configuration before the next restart")
+        "a command has changed the user 'default', so the one in kv.clients applies only while the node loads",
+        "put the new password in the configuration; this advice ends when the node restarts with it")
     {
         IsAdvice = true,
     };
@@ -55,7 +55,7 @@ internal sealed class NodeUsers
     {
         if (!IsServing)
             yield break;
-        if (Accounts.IsDefaultReplaced)
+        if (Accounts.IsConfiguredDefaultOutdated)
             yield return ReplacedDefault;
         if (_initial?.Check.Examine() is { } concern)
             yield return concern;

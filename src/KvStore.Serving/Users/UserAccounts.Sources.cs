@@ -32,6 +32,10 @@ public sealed partial class UserAccounts
     /// <summary>Whether the stored default user applies instead of the configured one.</summary>
     public bool IsDefaultReplaced { get; private set; }
 
+    /// <summary>Whether it does, and is not known to have the same passwords and permissions.</summary>
+    public bool IsConfiguredDefaultOutdated =>
+        IsDefaultReplaced && !AreKnownToBeEqual(_configured[User.Default], _users[User.Default].Rules);
+
     /// <summary>Records the configured default user, once the node has the definitions of its peers.</summary>
     public void AfterMessage(bool isServing)
     {
@@ -60,6 +64,12 @@ public sealed partial class UserAccounts
 
     /// <inheritdoc/>
     public void OnFileInForce(UserSource file) => FileHistory?.Apply(file, []);
+
+    // Each hash has its own salt, so the texts of equal passwords differ.
+    private static bool AreKnownToBeEqual(UserRules one, UserRules other) =>
+        one.Credentials.Count == other.Credentials.Count
+        && one.Credentials.All(credential => other.Credentials.Any(credential.IsKnownToEqual))
+        && $"{one with { Credentials = other.Credentials }}" == $"{other}";
 
     private string? PutDefault(UserRules rules)
     {

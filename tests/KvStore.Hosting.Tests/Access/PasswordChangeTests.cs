@@ -86,6 +86,23 @@ public sealed class PasswordChangeTests : IDisposable
         await AcceptEverywhereAsync(cluster, "last");
     }
 
+    [Theory]
+    [InlineData("ACL SETUSER default >second")]
+    [InlineData("ACL SETUSER default -flushall")]
+    [InlineData("CONFIG SET requirepass new")]
+    public async Task The_doctor_advises_only_while_a_command_makes_the_default_user_differ(string change)
+    {
+        await using var cluster = await KvTestCluster.StartAsync(1, options => options.Password = _password);
+        var node = cluster[0].Node;
+
+        (await SendAsync(node, "AUTH old", change)).ShouldBe("+OK +OK");
+        await AwaitDoctorAsync(node, "advice", "applies only while the node loads");
+
+        (await node.Client.ExecuteAsync("ACL", "SETUSER", "default", "resetpass", ">old", "+@all")).ToString()
+            .ShouldBe("OK");
+        (await AskDoctorAsync(node)).ShouldBe("");
+    }
+
     [Fact]
     public async Task A_configured_password_stays_until_all_nodes_can_follow_a_change()
     {
