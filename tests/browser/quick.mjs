@@ -1,6 +1,7 @@
 // The tests of the gate. They run in one process, so that they share a browser and two nodes.
 import "./quick/lint.mjs";
 import "./quick/advice.mjs";
+import "./quick/overview.mjs";
 import "./quick/bytes.mjs";
 import "./quick/keys.mjs";
 import "./quick/members.mjs";

@@ -1,6 +1,7 @@
 // Finding keys, and editing strings and whole keys.
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { numbered, setAll } from "../support/data.mjs";
 import { openNode } from "../support/nodes.mjs";
 import {
   answer, button, cell, complete, dialog, heading, listedKeys, openConsole, openKey, region, see, seeAlert, select,
@@ -127,6 +128,15 @@ test("The pages of the key list have every key once", async t => {
 
   assert.deepEqual(pages.flat().sort(), keys.sort());
   assert.deepEqual(await shownKeys(pages.length - 1), pages.at(-2));
+});
+
+test("A short page of a search says that it is not the last", async t => {
+  const node = await openNode();
+  await setAll(node.redis, numbered(40_000, i => `key:${i}`));
+  const page = await openConsole(t, node, "keys?match=key:[0-9]");
+
+  await see(page, "More keys may match");
+  assert(await listedKeys(page).count() < 10);
 });
 
 test("Keys are filtered by pattern, type and database, also after a reload", async t => {

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { percent, size } from "../../../src/KvStore.Hosting/Web/Page/lib/format.js";
 import { PrefixTree } from "../../../src/KvStore.Hosting/Web/Page/memory/prefixes.js";
 import { clientOf, holdRequest, numbered, openAsTenant, setAll } from "../support/data.mjs";
-import { openNode } from "../support/nodes.mjs";
+import { eventually, openNode } from "../support/nodes.mjs";
 import {
   button, heading, link, listedKeys, openConsole, region, rowsOf, see, seeAlert, select,
 } from "../support/pages.mjs";
@@ -88,6 +88,21 @@ test("Memory: a large database is sampled and says so, can be stopped, and is ex
   await see(page, "Counted 40,000 keys and measured all");
   assert.deepEqual(await prefixes(page), expected(""));
   assert.equal(await page.getByText("≈").count(), 0);
+});
+
+test("Memory: a sample that does not explain the node's memory says so", async t => {
+  const node = await openNode();
+  await setAll(node.redis, numbered(40_000, i => `s:${100_000 + i}`));
+  const analyze = async isCurrent => {
+    await eventually(async () => isCurrent((await (await fetch(`${node.url}/status.json`)).json()).data));
+    const page = await openConsole(t, node, "memory");
+    await see(page, "Counted 40,000 keys");
+    return page;
+  };
+
+  assert.equal(await (await analyze(({ keys }) => keys === 40_000)).getByText("This node stores").count(), 0);
+  await clientOf(t, node, 1).set("large", "x".repeat(5_000_000));
+  await see(await analyze(({ bytes }) => bytes > 7_000_000), "the sample has missed some large keys");
 });
 
 test("Memory: hostile prefixes stay text, and each finds exactly its own keys", async t => {

@@ -43,7 +43,7 @@ export function undoPanel({ db, match }, moment) {
       "p",
       {},
       ["A restore to ", h("code", {}, moment), " brings back ", keys, ` in database ${db} `],
-      "that existed then and are missing now, unless they have expired. Later writes to them are lost.",
+      "that existed then and are missing now, unless they have expired. They get the values that they had then.",
     ),
     !isPlain && empty("A restore cannot take this pattern, so check its preview for keys that others have deleted."),
     empty(`${limits} A restore needs an administrator. If it is too large for the console, use kv restore --until.`),

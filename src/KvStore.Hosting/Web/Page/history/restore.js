@@ -31,7 +31,7 @@ export function restorePanel(signal) {
     },
     h(
       "div",
-      { class: "toolbar", oninput: clear },
+      { class: "buttons toolbar", oninput: clear },
       field("Time", until),
       field("Keys", match),
       field("Only database", database),

@@ -88,7 +88,7 @@ async function findKeys(query, cursor, signal) {
   return page;
 }
 
-function keyList({ keys }, open) {
+function keyList({ keys, cursor }, open) {
   const order = new Intl.Collator(undefined, { numeric: true });
   const lines = keys.map(line => ({ ...line, text: name(line.key) })).sort((a, b) => order.compare(a.text, b.text));
   const choose =
@@ -100,6 +100,7 @@ function keyList({ keys }, open) {
     };
   return [
     h("h2", {}, lines.length === 0 ? "No keys match" : `${count(lines.length, "key")} on this page`),
+    cursor !== null && keys.length < pageSize && empty("More keys may match. Next continues the search."),
     h(
       "ul",
       { class: "key-list" },

@@ -37,3 +37,9 @@ export function duration(seconds) {
 
 export const moment = unixMs =>
   new Date(Number(unixMs)).toLocaleString(undefined, { dateStyle: "medium", timeStyle: "medium" });
+
+/** Where clients reach a member. One that listens on every interface is at the host of its peer port. */
+export function addressOf({ gateway, address }) {
+  const peerHost = address.replace(/^.*@|:\d+$/g, "");
+  return gateway ? gateway.replace(/^(0\.0\.0\.0|\[::\])(?=:)/, () => peerHost) : address;
+}

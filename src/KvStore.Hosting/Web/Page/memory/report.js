@@ -1,11 +1,18 @@
 // The result of an analysis, also while it runs: totals, the chart, the tree and the largest keys.
 import { types } from "../keys/types.js";
 import { keyLink } from "../keys/view.js";
+import { cluster } from "../lib/cluster.js";
 import { empty, figure, h, panel, table, update } from "../lib/dom.js";
 import { count, duration, size, whole } from "../lib/format.js";
 import { chart } from "./chart.js";
 import { marked, memoryOf, persistentShareOf } from "./figures.js";
 import { PrefixTable } from "./tree.js";
+
+/** The estimates of similar keys are within a few percent, so a larger gap has another cause. */
+const leastExplainedShare = 0.9;
+
+/** Covers the tables that even an empty node has. */
+const overheadBytes = 1 << 20;
 
 /** Returns an `element`, and `refresh()`, which shows the analysis as it is now. */
 export function report(analysis) {
@@ -41,12 +48,22 @@ function totalsOf(root, { db, endedAtMs }) {
   ];
 }
 
-function notesOf({ isEstimate, denied }, { measured }) {
+function notesOf({ isEstimate, denied, bytes }, { measured, endedAtMs }) {
   const deniedKeys = marked(count(Math.round(denied), "key"), { isEstimate });
   return [
     isEstimate && empty(`Figures with ≈ are estimates from a sample of ${count(measured, "key")}.`),
     denied > 0 && empty(`Memory and expiry leave out ${deniedKeys} that you may not read.`),
+    isEstimate && endedAtMs !== undefined && gapNote(bytes),
   ];
+}
+
+function gapNote(estimatedBytes) {
+  const storedBytes = cluster.status.data.bytes;
+  if (estimatedBytes + overheadBytes >= leastExplainedShare * storedBytes) return null;
+  return empty(
+    `This node stores ${size(storedBytes)} in all. Unless the rest is in other databases or in indexes, ` +
+      "the sample has missed some large keys. Measure every key to find them.",
+  );
 }
 
 function largestKeys({ largest, db, measured, listed }) {

@@ -1,7 +1,7 @@
 // Draws the groups with their nodes, and the slot map.
 import { cluster } from "../lib/cluster.js";
 import { h, state } from "../lib/dom.js";
-import { count, duration, size, whole } from "../lib/format.js";
+import { addressOf, count, duration, size, whole } from "../lib/format.js";
 
 const colors = 6;
 const groupLooks = { ready: "good", down: "bad", leaderless: "bad" };
@@ -91,7 +91,7 @@ function nodeCard(member, isLeader, lags) {
     state(member.membership === "up" ? member.state : `${member.state}, ${member.membership}`, look),
     healthOf(member),
     h("span", { class: "soft" }, lagOf(member, isLeader, lags)),
-    h("span", { class: "soft" }, member.gateway || member.address),
+    h("span", { class: "soft" }, addressOf(member)),
   );
 }
 
