@@ -225,7 +225,7 @@ step_fuzz() {
 }
 
 step chaos 20m "linearizability while nodes are killed, paused and partitioned; skipped without network namespaces"
-step_chaos() { precompile_node && tests/chaos/run registers --seed "$KV_SEED" --seconds 90; }
+step_chaos() { precompile_node && tests/chaos/run registers --seconds 90; }
 
 step discovery 20m "nodes that find each other by name; skipped without network namespaces"
 step_discovery() { tests/chaos/run discovery; }
@@ -248,7 +248,7 @@ step failover 40m "counters, locks and job queues at level linearizable while th
 step_failover() {
   install_packages python3-celery python3-redis ruby-sidekiq && install_queue_modules \
     && export CLIENT_MODULES="$work/queues" \
-    && tests/chaos/failover rounds --seed "$KV_SEED" --rounds 5 --libraries bullmq,celery,sidekiq \
+    && tests/chaos/failover rounds --rounds 5 --libraries bullmq,celery,sidekiq \
     && install_packages python3-rq && tests/chaos/failover lost-machine tail --libraries rq,bullmq
 }
 
@@ -305,7 +305,7 @@ step soak 60m "two groups replace dead nodes and take backups under load, after 
 step_soak() {
   local previous
   previous=${KV_PREVIOUS_FOLDER:-$(tests/upgrade/build-previous)} \
-    && tests/chaos/soak --seed "$KV_SEED" --minutes 0 --previous "$previous"
+    && tests/chaos/soak --minutes 0 --previous "$previous"
 }
 
 # publish_for RUNTIME: the server from its publish profile, and kv. Both reuse the libraries of `build`.

@@ -2,6 +2,7 @@
 
 import argparse
 import dataclasses
+import os
 import random
 import signal
 import sys
@@ -80,7 +81,8 @@ class Subject:
 
 
 def add_seed(parser: ArgumentParser) -> None:
-    parser.add_argument("--seed", type=int, default=random.randrange(1 << 30))
+    default = os.environ.get("KV_SEED") or random.randrange(1 << 30)
+    parser.add_argument("--seed", type=int, default=default, help="default: KV_SEED, or a fresh one")
 
 
 def add_settings(parser: ArgumentParser) -> None:
