@@ -32,12 +32,19 @@ internal sealed class FailoverIsQuick(RunView view) : Invariant(view)
                 or { Kind: FaultKind.FailInMove, InMove.Kind: FaultKind.DiskStall });
 
     private TimeSpan _mapChangedAt;
+    private TimeSpan _firstMajorityAt = TimeSpan.MaxValue;
 
     public override string Name => "failover is quick";
 
     public override bool Applies => View.Plan is { Workload.UsesLeader: true, IsCalm: false };
 
     public override void OnMapChanged(Machine machine, SlotMap map) => _mapChangedAt = View.Now;
+
+    public override void AtCheckpoint(Machine machine)
+    {
+        if (_firstMajorityAt == TimeSpan.MaxValue && HasMajorityInEachGroup())
+            _firstMajorityAt = View.Now;
+    }
 
     public override void OnReturned(ClientOperation operation)
     {
@@ -60,11 +67,25 @@ internal sealed class FailoverIsQuick(RunView view) : Invariant(view)
 
     // Without enough voters, each command of a pipeline may wait for them in turn.
     private TimeSpan WaitForVoters(ClientOperation operation) =>
-        View.Plan.Workload.IsStrong && !operation.IsWeak
-            && (!_hasFailoversOnly || View.Plan.GroupSize < 3 || View.Plan.Workload.Level == ConsistencyLevel.All
-                || operation.Call < View.Cluster.Machines[operation.Machine].FailedUntil)
+        View.Plan.Workload.IsStrong && !operation.IsWeak && MayLackVoters(operation)
             ? TimeSpan.FromMilliseconds(View.Plan.Replica.QuorumTimeoutMs) * SentWith(operation).Count()
             : TimeSpan.Zero;
+
+    private bool MayLackVoters(ClientOperation operation)
+    {
+        var needsEveryVoter = View.Plan.GroupSize < 3 || View.Plan.Workload.Level == ConsistencyLevel.All;
+        if (needsEveryVoter || !_hasFailoversOnly)
+            return true;
+        // The founder of a new database serves while the other voters still load.
+        if (operation.Call < _firstMajorityAt)
+            return true;
+        return operation.Call < View.Cluster.Machines[operation.Machine].FailedUntil;
+    }
+
+    private bool HasMajorityInEachGroup() => View.Plan.Groups <= View.Running
+        .Where(static machine => machine.Process!.Replica is { Quorum.IsVoting: true })
+        .CountBy(static machine => machine.Group, StringComparer.Ordinal)
+        .Count(voters => voters.Value > View.Plan.GroupSize / 2);
 
     // The commands of a round are answered together. A flush has no key, and goes to every group.
     private int CountRouted(ClientOperation operation)
