@@ -45,7 +45,7 @@ step_processes() {
     "Category=Slow&Category!=OptIn&FullyQualifiedName!~Tests.Libraries&FullyQualifiedName!~RollingUpgrade"
 }
 
-step upgrade 40m "rolling upgrades from the last release and the previous protocol, on real processes and simulated"
+step upgrade 40m "rolling upgrades from the last release, on real processes and simulated"
 step_upgrade() {
   local status=0
   tests_of EndToEnd "FullyQualifiedName~RollingUpgrade" || status=1

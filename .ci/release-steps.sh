@@ -17,9 +17,9 @@ step_virtual() { tests_of Simulator "$slow_filter"; }
 step seeds 60m "one simulator seed in each mode"
 step_seeds() { sweep "--seeds 1" "${safety_modes[@]}" "${upgrade_modes[@]}"; }
 
-step upgrade 40m "rolling upgrades from the last release and the previous protocol, on real processes"
+step upgrade 40m "rolling upgrades from the last release, on real processes"
 step_upgrade() {
-  precompile_node && tests_of EndToEnd "FullyQualifiedName~RollingUpgrade&FullyQualifiedName!~older_release"
+  precompile_node && tests_of EndToEnd "FullyQualifiedName~RollingUpgrade"
 }
 
 # The gate has opened the folders and backups of every format.

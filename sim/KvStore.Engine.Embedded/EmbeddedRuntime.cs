@@ -44,8 +44,8 @@ internal sealed class EmbeddedRuntime(ActorSystem system) : INodeRuntime, IOutsi
 
     public ClusterMembership Attach(IActorRef store) => Membership;
 
-    public void ReportMembers(Func<Member, string?> votesIn, Func<Member, bool> isUnheard, bool hasOlderMembers) =>
-        Membership.Cluster.Downing?.Update(votesIn, isUnheard, hasOlderMembers);
+    public void ReportMembers(Func<Member, string?> votesIn, Func<Member, bool> isUnheard) =>
+        Membership.Cluster.Downing?.Update(votesIn, isUnheard);
 
     public void CountSent(int sizeBytes)
     {

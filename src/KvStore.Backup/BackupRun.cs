@@ -59,7 +59,6 @@ public sealed class BackupRun(BackupCluster cluster, long createdAtMs) : IEntryV
     private readonly SourceCheck _sources = new(cluster);
     private ExactCopy? _exact;
     private Spool? _fuzzy;
-    private uint? _format;
     private string? _folder;
 
     /// <summary>Whether to add the users, with the hashes of their passwords.</summary>
@@ -89,18 +88,7 @@ public sealed class BackupRun(BackupCluster cluster, long createdAtMs) : IEntryV
     /// <summary>The bytes written so far.</summary>
     public long Length => Encoder.Length;
 
-    // The oldest format that can hold the contents, so that earlier releases read as many files as possible.
-    private uint Format => _format ??= ((uint[])
-    [
-        // Without temporary files, the header is sent before any key is read.
-        _exact is null ? _sources.FormatAllowed : _fuzzy!.FormatNeeded,
-        .. _exact?.Groups.Select(static group => group.FormatNeeded) ?? [],
-        _sources.Indexes.Count > 0 ? BackupFormat.IndexesVersion : BackupFormat.Version,
-        _sources.Pins.IsEmpty ? BackupFormat.Version : BackupFormat.VersionNeededBy(PinsOf(_sources.Pins)),
-        IncludesUsers || IncludesSettings ? BackupFormat.ConfigurationVersion : BackupFormat.Version,
-    ]).Max();
-
-    private BackupEncoder Encoder => field ??= new(_encoded, createdAtMs, Format);
+    private BackupEncoder Encoder => field ??= new(_encoded, createdAtMs);
 
     /// <summary>Reads the cluster.</summary>
     /// <param name="folder">
@@ -213,16 +201,8 @@ public sealed class BackupRun(BackupCluster cluster, long createdAtMs) : IEntryV
         return count;
     }
 
-    private static PinTable PinsOf(ReadOnlyMemory<byte> table)
-    {
-        var from = new ByteReader(table, "table of pins");
-        return from.Pins();
-    }
-
     private void Add(scoped in EntryRecord record)
     {
-        if (BackupFormat.VersionNeededBy(record) > Format)
-            throw new BackupException("the cluster was upgraded during the backup; start it again");
         Encoder.Add(record);
         _keys.Add(record.Key);
     }

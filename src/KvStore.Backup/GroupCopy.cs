@@ -15,8 +15,6 @@ internal sealed class GroupCopy(BackupCluster cluster, string group, string fold
 
     public long Bytes => _entries.Length + _changes.Length;
 
-    public uint FormatNeeded => Math.Max(_entries.FormatNeeded, _changes.FormatNeeded);
-
     public bool HasFieldDeadlines => _entries.HasFieldDeadlines || _changes.HasFieldDeadlines;
 
     public CopyState State { get; private set; }
@@ -76,7 +74,7 @@ internal sealed class GroupCopy(BackupCluster cluster, string group, string fold
         try
         {
             return await cluster.AskAsync(
-                group, "KVDATA", "EXPORT", $"{ticket}", "EXACT", $"{BackupFormat.NewestVersion}");
+                group, "KVDATA", "EXPORT", $"{ticket}", "EXACT", $"{BackupFormat.Version}");
         }
         catch (BackupRefusedException error) when (error.LacksMemory)
         {

@@ -138,14 +138,11 @@ public sealed class MomentBackup : IEntryVisitor, IDisposable
     {
         // A pin without a group was being removed.
         var pins = new PinTable(_groups[0].Cut.Pins.All.Where(static pin => pin.Group.Length > 0));
-        var format = _groups.Select(static group => group.Records.FormatNeeded)
-            .Append(_definitions!.HasIndexes ? BackupFormat.IndexesVersion : BackupFormat.Version)
-            .Append(BackupFormat.VersionNeededBy(pins)).Max();
-        var (encoder, table) = (new BackupEncoder(_encoded, _momentMs, format), new ByteWriter());
+        var (encoder, table) = (new BackupEncoder(_encoded, _momentMs), new ByteWriter());
         table.Pins(pins);
         if (!pins.IsEmpty)
             encoder.AddPins(table.Bytes);
-        foreach (var (_, commands) in _definitions.Indexes)
+        foreach (var (_, commands) in _definitions!.Indexes)
             encoder.AddIndex(Encoding.Latin1.GetBytes(commands));
         foreach (var (_, code) in _definitions.Libraries)
             encoder.AddLibrary(Encoding.Latin1.GetBytes(code));

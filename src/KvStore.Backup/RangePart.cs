@@ -11,7 +11,7 @@ public sealed record RangePart(int? Range, string Group, long Division)
     /// <summary>The command for a page. All pages must come from the same node.</summary>
     public string[] CommandFor(string cursor) =>
     [
-        "KVDATA", "EXPORT", cursor, "FORMAT", $"{BackupFormat.NewestVersion}",
+        "KVDATA", "EXPORT", cursor, "FORMAT", $"{BackupFormat.Version}",
         .. Range is null ? [] : (string[])["RANGE", $"{Range}"],
         .. Division == 0 ? [] : (string[])["DIVISION", $"{Division}"],
     ];

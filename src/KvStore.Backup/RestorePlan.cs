@@ -20,9 +20,6 @@ public sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Encod
     /// <summary>Says that the encoding was assumed; null if it is certain.</summary>
     public string? Warning { get; private init; }
 
-    /// <summary>The oldest backup format that a node must know to take its entries and deletions.</summary>
-    public uint FormatNeeded { get; private init; }
-
     /// <summary>The deletions of a set-aside backup.</summary>
     public IReadOnlyList<(byte[] Name, VersionStamp Version)> Deletions { get; private init; } = [];
 
@@ -55,7 +52,6 @@ public sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Encod
         var keys = new BackupKeys(version);
         var entries = 0L;
         var counter = new KeyCounter();
-        var needed = BackupFormat.HashesOnlyVersion;
         var ends = new long[RangeSet.Ranges];
         while (file.TryRead(out var record))
         {
@@ -63,11 +59,6 @@ public sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Encod
                 throw new BackupException($"{file.FileName} has a record that is not a value ({record.Kind})");
             keys.Add(record.Key);
             counter.Add(record.Key);
-            needed = Math.Max(needed, BackupFormat.VersionNeededBy(record.Key));
-            // An older cluster drops active times, but refuses exact numbers.
-            if (version >= BackupFormat.ExactNumbersVersion
-                && BackupFormat.VersionNeededBy(record) == BackupFormat.ExactNumbersVersion)
-                needed = Math.Max(needed, BackupFormat.ExactNumbersVersion);
             ends[RangeOf(record.Key)] = ++entries;
             if (entries % KeysPerUpdate == 0)
                 report(counter.Count);
@@ -85,8 +76,6 @@ public sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Encod
         {
             Deletions = file.Deletions,
             EndOfRange = ends,
-            FormatNeeded = Math.Max(
-                Math.Min(needed, version), file.Deletions.Count > 0 ? BackupFormat.ConfigurationVersion : 0),
             Warning = (keys.Encoding ?? given) is null
                 ? $"{file.FileName} has format 1 and names that begin with the byte 0xFF. They are read as hashes and "
                     + "keys of other databases; if its release had neither, restore it again with --plain-keys"
@@ -97,20 +86,10 @@ public sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Encod
     /// <summary>Checks the format of a node, which might store members as strings, or refuse deletions.</summary>
     /// <param name="limits">Its answer to <c>KVDATA IMPORT CHECK</c>; null if its release has none.</param>
     /// <exception cref="BackupException">It is too old.</exception>
-    public void CheckFormat(Reply? limits)
+    public static void CheckFormat(Reply? limits)
     {
-        if (FormatNeeded <= (limits?.Find("backup-format")?.Integer ?? BackupFormat.HashesOnlyVersion))
-            return;
-        throw new BackupException("nothing was changed: the backup has " + FormatNeeded switch
-        {
-            BackupFormat.ConfigurationVersion => "deletions; upgrade all nodes first, and lift protocol-limit",
-            BackupFormat.SketchesVersion => "values of modules; upgrade all nodes first, and lift protocol-limit",
-            BackupFormat.DatabasesVersion =>
-                "databases above 15, or values of modules; upgrade all nodes first, and lift protocol-limit",
-            BackupFormat.ExactNumbersVersion => "exact numbers in JSON; upgrade all nodes first, and lift protocol-limit",
-            BackupFormat.Version => "strings in chunks; upgrade the node first",
-            _ => "sets, sorted sets, lists or streams; upgrade the node first",
-        });
+        if (limits?.Find("backup-format")?.Integer is not >= BackupFormat.Version)
+            throw new BackupException("nothing was changed: the cluster is too old for this kv; upgrade it first");
     }
 
     /// <summary>Checks every entry against the limits of its group. Returns a warning, or null.</summary>

@@ -25,9 +25,6 @@ internal sealed class SourceCheck(BackupCluster cluster)
     /// <summary>The definitions of the search indexes and aliases.</summary>
     public IReadOnlyList<Reply> Indexes { get; private set; } = [];
 
-    /// <summary>The newest backup format that the protocol of a node allows its entries to need.</summary>
-    public uint FormatAllowed { get; private set; }
-
     /// <summary>Why the nodes may lack acknowledged writes; null if there is no sign of that.</summary>
     public string? Staleness => _cutOffNodes.Count == 0
         ? null
@@ -47,8 +44,6 @@ internal sealed class SourceCheck(BackupCluster cluster)
         foreach (var (group, first) in asked)
         {
             Pins = Field(first, "pins").Bytes;
-            if (first.Find("backup-format")?.Integer is >= BackupFormat.SketchesVersion and var format)
-                FormatAllowed = Math.Max(FormatAllowed, (uint)Math.Min(format, BackupFormat.NewestVersion));
             if (!await HearsMajorityAsync(group, first))
                 _cutOffNodes[group] = Field(first, "node").ToString();
         }

@@ -32,9 +32,6 @@ internal sealed class Spool(string folder) : IDisposable
     /// <summary>The size of the file.</summary>
     public long Length { get; private set; }
 
-    /// <summary>The oldest backup format that can hold what was added.</summary>
-    public uint FormatNeeded { get; private set; }
-
     /// <summary>Whether the deadline of a hash's field was added.</summary>
     public bool HasFieldDeadlines { get; private set; }
 
@@ -113,7 +110,6 @@ internal sealed class Spool(string folder) : IDisposable
             }
             if (record.Kind > RecordKind.Flush && !IsOfLog)
                 throw new FormatException($"a record is not an entry ({record.Kind})");
-            FormatNeeded = Math.Max(FormatNeeded, BackupFormat.VersionNeededBy(record));
             var name = StorageKey.Parse(record.Key);
             HasFieldDeadlines |= name.Collection == KeyTypes.FieldDeadline && record.Kind != RecordKind.Deleted;
             Buffer(Slot.Of(record.Key) / RangeSet.SlotsPerRange, before[..^rest.Length]);

@@ -115,13 +115,9 @@ internal static class BloomCommands
         var members = context.Keyspace.Collections(KeyType.Module).Open(context[1]);
         kind = ModuleMembers.KindOf(members.Members());
         if (kind < BloomMembers.Kind)
-            kind = CreatesRedisLayout(in context) ? RedisBloomModule.MemberKind : BloomMembers.Kind;
+            kind = context.Defaults.UsesRedisLayout ? RedisBloomModule.MemberKind : BloomMembers.Kind;
         return kind <= RedisBloomModule.MemberKind ? members : throw new WrongTypeException();
     }
-
-    // Nodes before that protocol cannot read such a filter.
-    private static bool CreatesRedisLayout(ref readonly CommandContext context) =>
-        context.Defaults.UsesRedisLayout && Capability.RedisBloomLayout.IsIn(context.Facts.Protocol);
 
     private static FilterFigures? Describe(ref readonly CommandContext context)
     {

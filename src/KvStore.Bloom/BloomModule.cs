@@ -9,8 +9,6 @@ namespace KvStore.Bloom;
 /// <summary>A Bloom filter is a collection of <see cref="BloomMembers"/>.</summary>
 internal sealed class BloomModule() : TypeModule(BloomMembers.Kind, "MBbloom--")
 {
-    public override byte SinceProtocol => ProtocolVersion.PeerHealth;
-
     public override IReadOnlyList<CommandSpec> Commands => BloomTable.Commands;
 
     public override ModuleView View { get; } = new("Bloom filter", "BF.INFO")

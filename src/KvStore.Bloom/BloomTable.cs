@@ -29,21 +29,19 @@ internal static class BloomTable
         Of("info", -2, LooksUp, BloomCommands.Info,
             "key [CAPACITY | SIZE | FILTERS | ITEMS | EXPANSION]", "Describe a Bloom filter"),
         Of("debug", 2, LooksUp, BloomCommands.Debug,
-            "key", "Describe the layers of a Bloom filter", ProtocolVersion.OneRedis),
+            "key", "Describe the layers of a Bloom filter"),
         Of("scandump", 3, ReadOnly | Ordered, ChunkCommands.ScanDump,
-            "key iterator", "Read the next chunk of a Bloom filter", ProtocolVersion.OneRedis),
+            "key iterator", "Read the next chunk of a Bloom filter"),
         Of("loadchunk", 4, Grows, ChunkCommands.LoadChunk,
-            "key iterator data", "Load a chunk of a Bloom filter", ProtocolVersion.OneRedis),
+            "key iterator data", "Load a chunk of a Bloom filter"),
     ];
 
     private static CommandSpec Of(
-        string name, int arity, CommandFlags flags, CommandMethod method, string syntax, string summary,
-        byte sinceProtocol = ProtocolVersion.PeerHealth) =>
+        string name, int arity, CommandFlags flags, CommandMethod method, string syntax, string summary) =>
         new(new("bloom"), "bf." + name, arity, flags | Extension, KeyPositions.OneKey, method)
         {
             Syntax = syntax,
             Summary = summary,
-            SinceProtocol = sinceProtocol,
             MemberOverheadBytes = BloomMembers.BlockNameBytes + BloomLayer.MaxBlockBytes,
             HeaderBytes = BloomMembers.Header.Length + BloomHeader.MaxBytes,
             Complexity = syntax.Contains("item", StringComparison.Ordinal) ? "O(L) an item, for L layers."

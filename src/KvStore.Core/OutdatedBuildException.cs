@@ -1,6 +1,6 @@
 namespace KvStore.Core;
 
-/// <summary>The cluster or the data folder needs a newer build. The node must stop.</summary>
+/// <summary>The cluster or the data folder uses a protocol that this build does not speak.</summary>
 public sealed class OutdatedBuildException : Exception
 {
     /// <summary>Creates the exception.</summary>

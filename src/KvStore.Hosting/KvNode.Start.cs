@@ -75,6 +75,6 @@ public sealed partial class KvNode
     }
 
     private bool HasLoaded() => !Life.Store.HasFailed && Life.Store.Endpoints.Status
-        is { IsLoading: false, IsRaisingProtocol: false } or { IsSpare: true } or { AwaitedMajority: not null }
+        is { IsLoading: false } or { IsSpare: true } or { AwaitedMajority: not null }
         or { Shortage: not null };
 }

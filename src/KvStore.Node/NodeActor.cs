@@ -52,7 +52,6 @@ internal sealed class NodeActor(
             MaxClients = settings.Gateway?.MaxClients ?? 0,
             IdleTimeout = settings.Gateway?.IdleTimeout ?? TimeSpan.Zero,
             MaxInputBytes = settings.Gateway?.InputBytes ?? long.MaxValue,
-            Limits = settings.FramedLimits(),
             FramedLimits = settings.FramedLimits(),
             Memory = memory,
             // Until the store has read the ACL file.

@@ -26,7 +26,7 @@ public sealed partial class SearchService : IPagedQueries
 
     Gather? IPagedQueries.GatherOf(ref readonly CommandContext context)
     {
-        if (context.Spec.Name != "ft.aggregate" || !MayFetch(in context))
+        if (context.Spec.Name != "ft.aggregate")
             return null;
         var (args, user, needsCopy) = (TextsOf(context.Arguments), context.Session.User, !HasAllKeys(in context));
         return TryParse(earlier: null) is { } query
@@ -49,9 +49,6 @@ public sealed partial class SearchService : IPagedQueries
             }
         }
     }
-
-    private static bool MayFetch(ref readonly CommandContext context) =>
-        context.Replica.Upgrades.Has(Capability.SearchFetches);
 
     private static bool MayWait(ref readonly CommandContext context) => !context.IsNested && context.MayRunInSlices;
 
@@ -97,7 +94,7 @@ public sealed partial class SearchService : IPagedQueries
                 : fetch.ElapsedMs * context.Time.TimestampFrequency / 1000;
             work = work with { Steps = view => new LocalHits(view, request).AnswerPart(fetch, numbering) };
         }
-        else if (!isPart && (request.KeyPlan is null || MayFetch(in context)))
+        else if (!isPart)
         {
             work = Work.Of(context.Spec, new(request, _cursors));
         }
@@ -159,7 +156,7 @@ public sealed partial class SearchService : IPagedQueries
     private IIndexQuery Parse(IndexSchema schema, string[] args, ref readonly CommandContext context) =>
         context.Spec.Name switch
         {
-            "ft.info" => new InfoQuery(schema, _indexes.Graphs, context.Replica.Upgrades.Active),
+            "ft.info" => new InfoQuery(schema, _indexes.Graphs),
             "ft.tagvals" => new TagQuery(schema, args[2]),
             "ft.search" => new HitsQuery(SearchRequest.Parse(schema, args)),
             _ => new HitsQuery(ParseAggregate(schema, args, in context)),

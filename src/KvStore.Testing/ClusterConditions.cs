@@ -18,8 +18,6 @@ internal static class ClusterConditions
                 return $"{node}: {problem}";
             if (status is null)
                 return $"{node} has not reported its status";
-            if (status.IsRaisingProtocol)
-                return $"{node} still uses protocol {status.Protocol.Active}";
             if (nodes.FirstOrDefault(other => !Sees(status, other)) is { } unseen)
                 return $"{node} does not see {unseen} ready";
             var leaders =

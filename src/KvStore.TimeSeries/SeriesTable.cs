@@ -59,8 +59,6 @@ internal static class SeriesTable
             static (ref context) => context.Reply.Ok())
         {
             Summary = "Do nothing; every node knows the groups",
-            SinceProtocol = ProtocolVersion.OneRedis,
-            IsNeverForwarded = true,
         },
     ];
 
@@ -73,7 +71,6 @@ internal static class SeriesTable
             Summary = summary,
             Complexity = complexity,
             IsQuick = name is "add" or "incrby" or "decrby",
-            SinceProtocol = ProtocolVersion.OneRedis,
             MemberOverheadBytes = Chunk.NameBytes + Chunk.MaxBytes,
             Join = keys == NoKey ? LabelSearch.Join : null,
         };

@@ -217,10 +217,6 @@ internal sealed class TestStore : IDisposable
 
     public static string Encode(params string[] arguments) => TestRequest.Encode(arguments);
 
-    /// <summary>Activates the newest protocol.</summary>
-    public void Upgrade() => Replica.Persistence.Restore(
-        new ProtocolItem(ProtocolVersion.Newest, Replica.Upgrades.Own.Cluster, ProtocolVersion.Newest));
-
     public void Dispose() => Replica.Dispose();
 }
 

@@ -168,7 +168,7 @@ public sealed class RedisFilesTests : IDisposable
         var node = await NodeLife.StartAsync(plan);
         try
         {
-            await Eventually.Holds(() => node.Store.Endpoints.Status is { IsLoading: false, IsRaisingProtocol: false });
+            await Eventually.Holds(() => node.Store.Endpoints.Status is { IsLoading: false });
             using var client = new StreamReader(node.Store.Endpoints.Local!.OpenStream(), Encoding.Latin1);
             var request = $"*2\r\n$4\r\nAUTH\r\n$6\r\nsecret\r\n{string.Join("\r\n", commands)}\r\nQUIT\r\n";
             await client.BaseStream.WriteAsync(Encoding.ASCII.GetBytes(request));

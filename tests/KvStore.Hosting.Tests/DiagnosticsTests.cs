@@ -90,17 +90,6 @@ public sealed class DiagnosticsTests
         }
     }
 
-    [Fact]
-    public async Task The_log_can_be_read_during_an_upgrade_but_no_ACL_rule_can_name_it()
-    {
-        await using var cluster = await StartAsync(1, "kv.cluster.protocol-limit = 15");
-
-        (await LogAsync(cluster[0].Client)).ShouldNotBeEmpty();
-        var error = await Should.ThrowAsync<KvErrorException>(
-            () => cluster[0].Client.ExecuteAsync("ACL", "SETUSER", "app", "+@all", "-kvnode"));
-        error.Message.ShouldContain("needs protocol 16");
-    }
-
     private static Task<KvTestCluster> StartAsync(int nodes, string hocon = "") =>
         KvTestCluster.StartAsync(nodes, node => (node.Hocon, node.LoggerFactory) = (hocon, NullLoggerFactory.Instance));
 

@@ -76,9 +76,6 @@ internal static class BloomFilters
 
     private static async Task ReserveAsync(Server server, double rate, int capacity)
     {
-        // A new cluster activates the protocol of filters once its nodes all serve.
-        for (var tries = 0; tries < 100 && await Resp.NumberAsync(server.Port, "protocol_active") < 17; tries++)
-            await Task.Delay(100);
         await using var client = new KvClient($"127.0.0.1:{server.Port}");
         await client.BloomReserveAsync("k", rate, capacity);
     }

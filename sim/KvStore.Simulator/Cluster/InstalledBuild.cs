@@ -2,12 +2,12 @@ using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Simulator.Cluster;
 
-/// <summary>The build on one machine. The old one is this code, limited to the previous protocol.</summary>
+/// <summary>The build on one machine. In an upgrade both are this code, and the new one offers one more protocol.</summary>
 internal sealed class InstalledBuild
 {
-    public const byte New = ProtocolVersion.Newest;
+    public const byte Old = ProtocolVersion.Oldest;
 
-    public const byte Old = New - 1;
+    public const byte New = Old + 1;
 
     /// <summary>One start in so many uses the old build, if it may.</summary>
     private const int RollbackRarity = 4;
@@ -15,7 +15,7 @@ internal sealed class InstalledBuild
     private bool _needsNew;
 
     /// <summary>Its newest protocol.</summary>
-    public byte Protocol { get; private set; } = New;
+    public byte Protocol { get; private set; } = ProtocolVersion.Newest;
 
     /// <summary>Chooses the next start's build, as an operator who looks at no other node.</summary>
     public void Choose(Machine machine, bool isOriginal, Random random)

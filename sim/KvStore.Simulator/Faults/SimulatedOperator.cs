@@ -233,7 +233,6 @@ internal sealed class SimulatedOperator(
     }
 
     private bool ForgetsByItself(Replica replica) => replica.Administration.Settings.ForgetAfterMs > 0
-        && replica.Upgrades.Active >= ProtocolVersion.AutomaticForgetting
         && 2 * cluster.Running.Count(m => m.Process!.Replica is { Quorum.IsVoting: true } voter
             && voter.Status.Registry.Hash == replica.Status.Registry.Hash) > replica.Quorum.Electorate.Size;
 }

@@ -41,11 +41,9 @@ internal sealed record ColdPlan
         // The other runs promise answers in time.
         var hasFaults = !plan.IsCalm && !plan.HasOnlySingleLosses
             && !(plan.Workload.UsesLeader && LeaderPlan.HasFailoversAndMovesOnly(plan));
-        // Under an older protocol, a node does not ask its peers for a damaged value.
-        var limit = plan.Replica.ProtocolLimit is > 0 and var own ? Math.Max(own, Capability.ValueRequests.Since) : 0;
         return plan with
         {
-            Replica = plan.Replica with { LeastColdBytes = Pick(1, 4, 8, 40), ProtocolLimit = limit },
+            Replica = plan.Replica with { LeastColdBytes = Pick(1, 4, 8, 40) },
             Durability = durability with
             {
                 SegmentBytes = 32 * 1024,

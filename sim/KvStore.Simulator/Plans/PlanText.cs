@@ -59,7 +59,7 @@ internal static class PlanText
     private static string Settings(RunPlan plan) =>
         Invariant($"voters {plan.Replica.LeastVoters}, no vote for {plan.NonVoter + 1}, ")
         + Invariant($"wait-for-copy {plan.Replica.CopyMode}, min-replicas-to-write {plan.MinReplicasToWrite}, ")
-        + Invariant($"wait-for-seeds {plan.Replica.WaitsForSeeds}, protocol-limit {plan.Replica.ProtocolLimit}, ")
+        + Invariant($"wait-for-seeds {plan.Replica.WaitsForSeeds}, ")
         + Invariant($"leader-timeout {plan.Replica.LeaderTimeoutMs} ms, forget-after {plan.Replica.ForgetAfterMs} ms");
 
     private static string Network(Network.LinkFaults links) =>

@@ -47,16 +47,13 @@ internal static class SettingDraws
             WaitsForMajority = IsRare(random),
         })),
         ("kv.cluster.wait-for-seeds", OfReplicas(static (own, random) => own with { WaitsForSeeds = IsRare(random) })),
-        ("kv.cluster.protocol-limit", OfReplicas(static (own, random) => own with
-        {
-            ProtocolLimit = IsRare(random) ? random.Next(ProtocolVersion.Oldest, ProtocolVersion.Newest) : 0,
-        })),
     ];
 
     /// <summary>The other settings, and why no seed draws them.</summary>
     public static IReadOnlyList<(string Name, string Reason)> NotDrawn { get; } =
     [
         ("kv.consistency.wait-for-copy", "--copies turns it on"),
+        ("kv.cluster.protocol-limit", "there is no older protocol to hold"),
         ("kv.cluster.start-alone", "it applies only without seeds"),
         ("kv.cluster.transport", "the simulated network replaces the transport"),
         ("kv.cluster.secret", "it belongs to the transport"),

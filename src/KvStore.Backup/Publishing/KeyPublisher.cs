@@ -130,7 +130,7 @@ public sealed class KeyPublisher
         _pieceBytes = (int)Math.Clamp(reply.Items.Min(static group => group.Items[2].Integer), 1, BytesAtOnce);
         _hasAllConditions = reply.Items.All(
             static group => group.Items is [_, _, _, var protocol, ..]
-                && Capability.PublishConditions.IsIn(protocol.Integer));
+                && protocol.Integer >= ProtocolVersion.Oldest);
     }
 
     /// <summary>Publishes keys of different names, and returns each once it is done or kept.</summary>

@@ -4,7 +4,7 @@ using KvStore.Protocol.Resp;
 
 namespace KvStore.Backup.Publishing;
 
-/// <summary>Sends the commands of keys one by one and without their condition, as before protocol 18.</summary>
+/// <summary>Sends the commands of keys one by one and without their condition.</summary>
 internal static class UnstagedWrites
 {
     public static async Task SendAsync(List<StagedKey> keys, SendPipeline send)

@@ -100,8 +100,9 @@ public sealed class MomentCopy(KeyFilter filter, Action<string> report) : IDispo
     private void Select(string path, Stream output)
     {
         using var whole = new BackupReader(path);
-        var (format, bytes) = (whole.Rewind(), new ArrayBufferWriter<byte>());
-        var encoder = new BackupEncoder(bytes, whole.CreatedAtMs, format);
+        whole.Rewind();
+        var bytes = new ArrayBufferWriter<byte>();
+        var encoder = new BackupEncoder(bytes, whole.CreatedAtMs);
         while (whole.TryRead(out var record))
         {
             if (filter.Includes(record.Key))

@@ -47,7 +47,7 @@ internal sealed class RestoreCheck(CommandLine line, Terminal terminal, Progress
                 "nothing was changed: a rebalance is running; wait for it, or stop it with kv rebalance --cancel");
         }
         var gateway = new RestoreTarget(await asked.AskAsync("KVDATA", "IMPORT", "CHECK"), RangeSet.None, Group: null);
-        plan.CheckFormat(gateway.Node);
+        RestorePlan.CheckFormat(gateway.Node);
         var keys = 0L;
         var targets = new List<RestoreTarget>();
         foreach (var group in layout.Owners)
@@ -55,7 +55,7 @@ internal sealed class RestoreCheck(CommandLine line, Terminal terminal, Progress
             using var connection = await group.ConnectAsync(line);
             keys += (await connection.AskAsync("KVDATA", "DIGEST")).Number("keys");
             targets.Add(new(await connection.AskAsync("KVDATA", "IMPORT", "CHECK"), group.Ranges, group.Name));
-            plan.CheckFormat(targets[^1].Node);
+            RestorePlan.CheckFormat(targets[^1].Node);
         }
         onKeys(keys);
         Warn(plan.Warning, plan.CheckLimits(targets, nowMs, MustFit, gateway, pins));
@@ -71,7 +71,7 @@ internal sealed class RestoreCheck(CommandLine line, Terminal terminal, Progress
         if (isOld && _onlyNewer)
             throw new FailedException("the node's release does not support --newer");
         if (isOld || !limits.IsError)
-            plan.CheckFormat(isOld ? null : limits);
+            RestorePlan.CheckFormat(isOld ? null : limits);
         var warning = isOld ? "the node's release does not report its limits, so entries are not checked against them"
             : limits.IsError ? throw new RefusedException(limits)
             : plan.CheckLimits([new(limits, RangeSet.All, Group: null)], nowMs, MustFit);

@@ -35,9 +35,9 @@ public sealed class CommandGroup(string name)
 
     internal static CommandGroup Scripting { get; } = new("scripting") { Traits = CommandTraits.RunsWithData };
 
-    internal static CommandGroup PubSub { get; } = new("pubsub") { Traits = CommandTraits.IgnoresDatabase };
+    internal static CommandGroup PubSub { get; } = new("pubsub");
 
-    internal static CommandGroup Connection { get; } = new("connection") { Traits = CommandTraits.IgnoresDatabase };
+    internal static CommandGroup Connection { get; } = new("connection");
 
     internal static CommandGroup Server { get; } = new("server");
 

@@ -100,12 +100,6 @@ public sealed partial class CommandSpec : CommandShape
     /// <summary>The version of Redis that brought it; of this store for its own commands.</summary>
     public string Since { get; init; } = "1.0.0";
 
-    /// <summary>The protocol version that must be active, because older nodes lack the command; 0 for none.</summary>
-    public byte SinceProtocol { get; init; }
-
-    /// <summary>True if no other node ever runs it, so only ACL rules wait for <see cref="SinceProtocol"/>.</summary>
-    public bool IsNeverForwarded { get; init; }
-
     /// <summary>True if KvStore.Client sends it unasked, so a denial is no incident and is not recorded.</summary>
     internal bool IsProbe { get; init; }
 
@@ -217,8 +211,7 @@ public sealed partial class CommandSpec : CommandShape
         FillInDefaults();
         _kind = FindKind();
         Method = MethodWrappers.Around(this, _method);
-        Checks = If(SinceProtocol != 0, Checks.Permission)
-            | If(Has(CommandFlags.Routed), Checks.Routing)
+        Checks = If(Has(CommandFlags.Routed), Checks.Routing)
             | If(MayUseSeveralKeys, Checks.SeveralKeys)
             | If(HasOwnLevel(), Checks.OwnLevel)
             | If(Has(CommandFlags.Blocking), Checks.Blocking)

@@ -37,9 +37,6 @@ internal enum CommandTraits : long
     /// <summary>It needs no permission for the selected database, although it uses data.</summary>
     SkipsSelectedDatabase = 1L << 9,
 
-    /// <summary>It runs even if older nodes lack the selected database.</summary>
-    IgnoresDatabase = 1L << 10,
-
     /// <summary>It changes the node itself, so an operator must wait for the stored users throughout a load.</summary>
     NeedsStoredUsers = 1L << 11,
 

@@ -4,7 +4,7 @@ namespace KvStore.Commands.Sessions;
 
 /// <summary>
 /// A level as clients name it. Both <c>default</c> and <c>one</c> need only one node, but <c>default</c> prefers the
-/// leader. Forwarded requests have only the <see cref="ConsistencyLevel"/>, so older nodes can run them.
+/// leader. Forwarded requests have only the <see cref="ConsistencyLevel"/>.
 /// </summary>
 internal readonly record struct NamedLevel(ConsistencyLevel Level, bool IsDefault = false)
 {

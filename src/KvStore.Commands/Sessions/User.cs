@@ -14,9 +14,6 @@ public sealed class User
     /// <summary>Ends the forwarded name of a job. No user's name can contain it.</summary>
     internal const char JobSuffix = ' ';
 
-    // Changes nothing here, but a node of 0.5.0 then allows nothing. It would let a script MOVE a key to any database.
-    private const string NotForOlder = "resetdbs alldbs ";
-
     private (byte[] Name, byte[] Permissions)? _forwarded;
 
     /// <summary>Creates a user.</summary>
@@ -45,9 +42,9 @@ public sealed class User
     /// <summary>Its name and its rules without passwords, as they are sent to the leader.</summary>
     internal (byte[] Name, byte[] Permissions) Forwarded => _forwarded ??= (
         Encoding.Latin1.GetBytes(IsJob ? Name + JobSuffix : Name),
-        Encoding.Latin1.GetBytes((Rules.Selectable is null ? "" : NotForOlder) + ForwardedRules));
+        Encoding.Latin1.GetBytes(ForwardedRules.ToString()));
 
-    // Each request has its own levels, and a node of 0.6.0 would deny everything after consistency=default.
+    // Each request has its own levels.
     private UserRules ForwardedRules => Rules with { Credentials = [], Level = null };
 
     /// <summary>

@@ -87,6 +87,11 @@ public sealed record UserRules
     /// <summary>The stored text, if it has a restriction that this build does not know. Nothing is allowed.</summary>
     internal string? Unreadable { get; init; }
 
+    /// <summary>Why they cannot be stored; null if they can.</summary>
+    internal string? Refusal => Unreadable is null
+        ? null
+        : "ERR the user has a rule that this build does not know; use a newer node, or begin with 'reset'";
+
     /// <summary>Whether it may use every key.</summary>
     public bool HasAllKeys => Keys is [{ Reads: true, Writes: true, Pattern: [(byte)'*'] }];
 

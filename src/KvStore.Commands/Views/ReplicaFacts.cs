@@ -12,9 +12,6 @@ internal readonly struct ReplicaFacts(Replica replica)
     /// <inheritdoc cref="Replica.Incarnation"/>
     public IncarnationId Incarnation => replica.Incarnation;
 
-    /// <summary>The protocol version that all nodes speak. A command must store nothing that is newer.</summary>
-    public byte Protocol => replica.Upgrades.Active;
-
     /// <summary>An update of a JSON document above this length is logged and sent as a patch.</summary>
     public int PatchedAboveBytes => replica.Data.Writes.Documents.PatchedAboveBytes;
 

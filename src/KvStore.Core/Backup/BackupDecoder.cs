@@ -47,10 +47,10 @@ public sealed class BackupDecoder
         if (_checksum != BackupFormat.HeaderChecksum(header[..20]))
             throw Damaged(0, "the checksum is wrong");
         Version = BinaryPrimitives.ReadUInt32LittleEndian(header[8..]);
-        if (Version is < BackupFormat.OldestVersion or > BackupFormat.NewestVersion)
+        if (Version is < BackupFormat.OldestVersion or > BackupFormat.Version)
             throw new FormatException(
                 $"is a backup of format {Version}; this release reads formats "
-                + $"{BackupFormat.OldestVersion} to {BackupFormat.NewestVersion}");
+                + $"{BackupFormat.OldestVersion} to {BackupFormat.Version}");
         CreatedAtMs = BinaryPrimitives.ReadInt64LittleEndian(header[12..]);
     }
 

@@ -23,13 +23,12 @@ public sealed class BackupEncoder
     /// <summary>Writes the header.</summary>
     /// <param name="output">Receives the bytes of the file, in order.</param>
     /// <param name="createdAtMs">When the backup was started, in Unix milliseconds.</param>
-    /// <param name="version">The format number.</param>
-    public BackupEncoder(IBufferWriter<byte> output, long createdAtMs, uint version = BackupFormat.Version)
+    public BackupEncoder(IBufferWriter<byte> output, long createdAtMs)
     {
         _output = output;
         Span<byte> header = stackalloc byte[BackupFormat.HeaderBytes];
         BackupFormat.Magic.CopyTo(header);
-        BinaryPrimitives.WriteUInt32LittleEndian(header[8..], version);
+        BinaryPrimitives.WriteUInt32LittleEndian(header[8..], BackupFormat.Version);
         BinaryPrimitives.WriteInt64LittleEndian(header[12..], createdAtMs);
         _checksum = BackupFormat.HeaderChecksum(header[..20]);
         BinaryPrimitives.WriteUInt32LittleEndian(header[20..], _checksum);
@@ -63,19 +62,19 @@ public sealed class BackupEncoder
         EmitBlock(code.Length, BackupFormat.LibraryCount, code);
     }
 
-    /// <summary>Adds a user: its name, a space, and its rules. This needs format 5.</summary>
+    /// <summary>Adds a user: its name, a space, and its rules.</summary>
     public void AddUser(ReadOnlySpan<byte> line) => EmitBlock(line.Length, BackupFormat.UserCount, line);
 
-    /// <summary>Adds a setting: its name, a space, and its value. This needs format 5.</summary>
+    /// <summary>Adds a setting: its name, a space, and its value.</summary>
     public void AddSetting(ReadOnlySpan<byte> line) => EmitBlock(line.Length, BackupFormat.SettingCount, line);
 
-    /// <summary>Adds the pins, as <see cref="PinFormat"/> writes them. This needs format 6.</summary>
+    /// <summary>Adds the pins, as <see cref="PinFormat"/> writes them.</summary>
     public void AddPins(ReadOnlySpan<byte> table) => EmitBlock(table.Length, BackupFormat.PinsCount, table);
 
-    /// <summary>Adds a search index or alias, as <see cref="StoredCommands"/>. This needs format 7.</summary>
+    /// <summary>Adds a search index or alias, as <see cref="StoredCommands"/>.</summary>
     public void AddIndex(ReadOnlySpan<byte> commands) => EmitBlock(commands.Length, BackupFormat.IndexCount, commands);
 
-    /// <summary>Adds the deletion of a key or member. This needs format 5.</summary>
+    /// <summary>Adds the deletion of a key or member.</summary>
     public void AddDeletion(ReadOnlySpan<byte> name, VersionStamp version)
     {
         var record = new EntryRecord(RecordKind.Deleted, version, VersionStamp.None, 0, name, []);

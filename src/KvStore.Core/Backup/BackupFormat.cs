@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using KvStore.Core.Storage;
-using KvStore.Core.Storage.Documents;
 
 namespace KvStore.Core.Backup;
 
@@ -31,28 +30,16 @@ public static class BackupFormat
     public const string Extension = ".kvb";
 
     /// <summary>The format that is written. Its keys are storage keys (<see cref="StorageKey"/>).</summary>
-    public const uint Version = 4;
+    public const uint Version = 10;
 
-    /// <summary>The format of a file with users, settings or deletions. Earlier releases read the others.</summary>
+    /// <summary>The first format with users, settings or deletions.</summary>
     public const uint ConfigurationVersion = 5;
 
-    /// <summary>The format of a file with pins.</summary>
+    /// <summary>The first format with pins.</summary>
     public const uint PinsVersion = 6;
 
-    /// <summary>The format of a file with search indexes.</summary>
+    /// <summary>The first format with search indexes.</summary>
     public const uint IndexesVersion = 7;
-
-    /// <summary>The format of a file that may have active times, or the first kind of module.</summary>
-    public const uint SketchesVersion = 8;
-
-    /// <summary>The format of a file that may have databases after the first 16, and modules of any kind.</summary>
-    public const uint DatabasesVersion = 9;
-
-    /// <summary>The format of a file whose documents may have an <see cref="ExactNumber"/>.</summary>
-    public const uint ExactNumbersVersion = 10;
-
-    /// <summary>The newest format that is read.</summary>
-    public const uint NewestVersion = ExactNumbersVersion;
 
     /// <summary>The last format without chunked strings and JSON. It has the same layout.</summary>
     public const uint CollectionsVersion = 3;
@@ -93,35 +80,15 @@ public static class BackupFormat
     /// <summary>The count of a block that is a search index or an alias.</summary>
     internal const int IndexCount = -6;
 
-    private const byte FirstKind = 1;
+    // The first formats with these kinds of names.
+    private const uint ChunksVersion = 4;
+    private const uint ModulesAndDatabasesVersion = 9;
 
     /// <summary>How every file begins.</summary>
     public static ReadOnlySpan<byte> Magic => "KVBACKUP"u8;
 
-    /// <summary>The oldest format in which a storage key keeps its meaning.</summary>
+    /// <summary>A format from which on a storage key keeps its meaning.</summary>
     public static uint VersionNeededBy(ReadOnlySpan<byte> name) => VersionNeededBy(StorageKey.Parse(name));
-
-    /// <summary>The oldest format that can hold an entry.</summary>
-    public static uint VersionNeededBy(scoped in EntryRecord record)
-    {
-        var name = StorageKey.Parse(record.Key);
-        if (name.Collection == KeyType.Json && ExactNumber.IsIn(record.Value))
-            return ExactNumbersVersion;
-        return Math.Max(VersionNeededBy(name), StreamParts.HasActiveTime(name, record.Value) ? SketchesVersion : 0);
-    }
-
-    /// <summary>The oldest format that is written for a cluster with these pins.</summary>
-    public static uint VersionNeededBy(PinTable pins) =>
-        pins.IsEmpty ? Version : pins.HasFurtherDatabases ? DatabasesVersion : PinsVersion;
-
-    /// <summary>The newest format that the entries of a cluster with this protocol can need.</summary>
-    public static uint VersionOfProtocol(byte protocol) => protocol switch
-    {
-        >= ProtocolVersion.SafeTogether => ExactNumbersVersion,
-        ProtocolVersion.OneRedis => DatabasesVersion,
-        ProtocolVersion.PeerHealth => SketchesVersion,
-        _ => Version,
-    };
 
     /// <summary>The checksum of the header's bytes before it.</summary>
     internal static uint HeaderChecksum(ReadOnlySpan<byte> header) => Crc32c.Of(header);
@@ -138,10 +105,10 @@ public static class BackupFormat
 
     private static uint VersionNeededBy(scoped StorageKey name) => name.Collection switch
     {
-        _ when name.Database >= StorageKey.FirstDatabases => DatabasesVersion,
+        _ when name.Database >= StorageKey.FirstDatabases => ModulesAndDatabasesVersion,
         KeyType.None or KeyType.Hash => HashesOnlyVersion,
-        KeyType.Chunks or KeyType.Json or KeyTypes.FieldDeadline => Version,
-        KeyType.Module => name.Member is [FirstKind, ..] ? SketchesVersion : DatabasesVersion,
+        KeyType.Chunks or KeyType.Json or KeyTypes.FieldDeadline => ChunksVersion,
+        KeyType.Module => ModulesAndDatabasesVersion,
         _ => CollectionsVersion,
     };
 }

@@ -87,7 +87,7 @@ public sealed class BackupKeys(uint version)
 
     private static uint LastFormatOf(KeyEncoding encoding) => encoding switch
     {
-        KeyEncoding.Encoded => BackupFormat.NewestVersion,
+        KeyEncoding.Encoded => BackupFormat.Version,
         KeyEncoding.WithoutChunks => BackupFormat.CollectionsVersion,
         _ => BackupFormat.HashesOnlyVersion,
     };

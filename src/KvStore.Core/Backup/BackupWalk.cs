@@ -11,9 +11,8 @@ namespace KvStore.Core.Backup;
 /// </summary>
 /// <param name="data">The replica.</param>
 /// <param name="output">Receives the entries.</param>
-/// <param name="format">The format of the backup. A string that can be plain is so if the format has no chunks.</param>
 /// <param name="onlyRange">The range to walk; null for all.</param>
-public sealed class BackupWalk(ReplicaData data, IEntryVisitor output, long format, int? onlyRange = null)
+public sealed class BackupWalk(ReplicaData data, IEntryVisitor output, int? onlyRange = null)
     : IEntryVisitor, IKeyVisitor
 {
     /// <summary>A step over keys that finds none has passed about as many buckets as this many other steps.</summary>
@@ -89,7 +88,7 @@ public sealed class BackupWalk(ReplicaData data, IEntryVisitor output, long form
     /// <param name="cost">The same in the cost of steps.</param>
     public Wait? FetchAhead(BackupFetch ahead, long bytes, int cost)
     {
-        var walk = new BackupWalk(data, output, format, onlyRange)
+        var walk = new BackupWalk(data, output, onlyRange)
         {
             _range = _range, _pass = _pass, _within = _within, _ahead = ahead,
         };
@@ -185,11 +184,6 @@ public sealed class BackupWalk(ReplicaData data, IEntryVisitor output, long form
     {
         var version = data.NewestVersion(key);
         var value = data.Live.ChunkedString(key);
-        if (format < BackupFormat.Version && value.Length <= data.LongestPlainBytes)
-        {
-            output.Visit(key, new(version, EntryKind.Value, value.ExpiresAtMs, value.Value));
-            return true;
-        }
         var owner = StorageKey.Parse(key);
         var name = new StorageKey(owner.Database, owner.Key, KeyType.Chunks, new byte[Chunks.NameBytes]).ToArray();
         var number = name.AsSpan(^Chunks.NameBytes);

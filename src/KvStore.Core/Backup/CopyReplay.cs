@@ -48,7 +48,7 @@ public sealed partial class CopyReplay(IEntryVisitor? output, ulong hashSeed) : 
 
     private IEnumerable<int> Walk(CopyCut cut, int range)
     {
-        var walk = new BackupWalk(Data, output!, BackupFormat.Version, range)
+        var walk = new BackupWalk(Data, output!, range)
         {
             PartBytes = cut.LongestBytes,
             IsStill = true,

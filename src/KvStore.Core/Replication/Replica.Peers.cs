@@ -31,10 +31,6 @@ public sealed partial class Replica
                 Groups.Dependencies.Learn(mutations.Dependencies);
                 _stream.Receive(mutations);
                 break;
-            case MutationsPart part:
-                Groups.Dependencies.Learn(part.Part.Dependencies);
-                _stream.Receive(part);
-                break;
             case Marker marker:
                 Markers.Receive(marker);
                 Window.Advance();
@@ -87,7 +83,7 @@ public sealed partial class Replica
                 RouteToData(message);
                 break;
             case QuorumMessage or LeaderMove or ClientLoad or GroupMessage or LinkMessage:
-            case DefinitionsQuestion or DefinitionsStored or PartMessage:
+            case DefinitionsQuestion or DefinitionsStored:
                 break;
             default:
                 Repair(message);

@@ -89,8 +89,7 @@ public sealed partial class Replica : IDisposable
         _life = new(
             _context, Definitions, _peers, _stream, _collector, _repairs, Quorum, _status, Groups, Returns, recovery);
         var relay = new StatusRelay(_context, _peers.Registrations, _peers, Leadership.Connectivity);
-        _absent = new(
-            _context, _peers, _stream.Origins, _contents.TombstoneBudget, Quorum, _life.Registrar, relay, Groups);
+        _absent = new(_context, _peers, _stream.Origins, _contents.TombstoneBudget, Quorum, relay, Groups);
 
         var checks = new RemovalChecks(_context, _peers, _stream.Origins, _collector.Closer, Quorum.Electorate, Groups);
         Removals = new(_context, _peers, Leadership, Quorum.Electorate, _life.Registrar, checks);

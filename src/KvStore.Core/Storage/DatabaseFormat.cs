@@ -5,7 +5,7 @@ namespace KvStore.Core.Storage;
 /// <summary>
 /// The number of a database in a message or a stored item.
 /// <code>
-/// database = number:1 | FF number:2     the second form is for those after the first 16, and needs protocol 18
+/// database = number:1 | FF number:2     the second form is for those after the first 16
 /// </code>
 /// </summary>
 public static class DatabaseFormat

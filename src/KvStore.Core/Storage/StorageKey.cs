@@ -18,7 +18,7 @@ namespace KvStore.Core.Storage;
 /// </summary>
 public readonly ref struct StorageKey
 {
-    /// <summary>The databases whose number fits in the tag. The names of the others need protocol 18.</summary>
+    /// <summary>The databases whose number fits in the tag.</summary>
     public const int FirstDatabases = 16;
 
     /// <summary>The most databases that there can be.</summary>

@@ -17,9 +17,6 @@ public static class StreamParts
     /// <summary>The kind of the part that has a consumer's times.</summary>
     public const byte ConsumerKind = 1;
 
-    /// <summary>The size of those times before protocol 17 and backup format 8, which add the active time.</summary>
-    public const int SeenTimeSize = sizeof(long);
-
     /// <summary>The kind of a member of a stream; null if it is no part.</summary>
     public static byte? KindOf(ReadOnlySpan<byte> member) =>
         member is [Tag, ..] && BinaryPrimitives.TryReadUInt32BigEndian(member[1..], out var groupLength)
@@ -29,10 +26,6 @@ public static class StreamParts
 
     /// <summary>Whether a storage key names the times of a consumer.</summary>
     public static bool NamesConsumer(ReadOnlySpan<byte> name) => IsConsumer(StorageKey.Parse(name));
-
-    /// <summary>Whether an entry is a consumer with an active time.</summary>
-    public static bool HasActiveTime(StorageKey name, ReadOnlySpan<byte> value) =>
-        value.Length > SeenTimeSize && IsConsumer(name);
 
     private static bool IsConsumer(StorageKey name) =>
         name.Collection == KeyType.Stream && KindOf(name.Member) == ConsumerKind;

@@ -31,13 +31,9 @@ internal sealed class JsonType : EncodedType
         let written = spec.Name == "json.forget" ? MemberRemoved : new(KeyspaceEventClasses.Modules, spec.Name)
         select (spec.Name, new CommandEvents(written, MemberRemoved));
 
-    /// <summary>Whether a document may get an <see cref="ExactNumber"/>, which older nodes cannot restore.</summary>
-    public static bool StoresExactNumbers(ReplicaFacts replica) => Capability.ExactNumbers.IsIn(replica.Protocol);
-
     /// <summary>Whether an entry from outside may be stored as a document.</summary>
-    public static bool IsValid(ReadOnlySpan<byte> member, ReadOnlySpan<byte> value, ReplicaFacts replica) =>
-        member.SequenceEqual(Member)
-        && CompactJson.IsValid(value, StoresExactNumbers(replica) ? KeptDigits.All : KeptDigits.None);
+    public static bool IsValid(ReadOnlySpan<byte> member, ReadOnlySpan<byte> value) =>
+        member.SequenceEqual(Member) && CompactJson.IsValid(value, KeptDigits.All);
 
     public override ReadOnlySpan<byte> EncodingOf(MemberList members, EncodingLimits limits) => "raw"u8;
 
@@ -55,8 +51,7 @@ internal sealed class JsonType : EncodedType
         try
         {
             var saved = JsonDump.Read(RdbText.ReadLength(ref input), ref input, budget);
-            var kept = budget.AllowsExactNumbers ? KeptDigits.All : KeptDigits.None;
-            var text = CompactJson.Parse(saved, new JsonBudget(), kept).Text;
+            var text = CompactJson.Parse(saved, new JsonBudget(), KeptDigits.All).Text;
             budget.Allows((ulong)text.Length + JsonDump.OverheadBytes);
             return new([(Member.ToArray(), text.ToArray())]);
         }

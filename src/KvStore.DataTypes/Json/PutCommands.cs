@@ -112,9 +112,8 @@ internal static class PutCommands
 
     private static void PutOne(ref CommandContext context, JsonBudget budget, Mode mode)
     {
-        var kept = JsonType.StoresExactNumbers(context.Facts) ? KeptDigits.Marked : KeptDigits.None;
         var old = mode == Mode.Merge ? context.Load(budget) : context.LoadToReplace(budget);
-        var root = Put(old, context.PathAt(2, budget), CompactJson.Parse(context[3], budget, kept), mode);
+        var root = Put(old, context.PathAt(2, budget), CompactJson.Parse(context[3], budget, KeptDigits.Marked), mode);
         if (root is not null)
             context.Save(root);
         Acknowledge(ref context, root is not null);

@@ -9,12 +9,8 @@ internal sealed class DowningPolicy(long stableAfterMs)
 
     private volatile Func<Member, string?> _votesIn = static m => m.Status == MemberStatus.Joining ? null : "";
     private volatile Func<Member, bool> _isUnheard = static _ => false;
-    private volatile bool _hasOlderMembers;
 
     public long StableAfterMs => stableAfterMs;
-
-    /// <summary>Whether a member has a release that runs Akka's resolver instead of the rule.</summary>
-    public bool HasOlderMembers => _hasOlderMembers;
 
     /// <summary>Returns null unless the settings ask for plain <c>keep-majority</c>.</summary>
     /// <param name="config">The node's, without the defaults of Akka.NET.</param>
@@ -31,6 +27,6 @@ internal sealed class DowningPolicy(long stableAfterMs)
     public MemberView View(Member member) =>
         new(member.UniqueAddress, member.Status, _votesIn(member)) { IsUnheard = _isUnheard(member) };
 
-    public void Update(Func<Member, string?> votesIn, Func<Member, bool> isUnheard, bool hasOlderMembers) =>
-        (_votesIn, _isUnheard, _hasOlderMembers) = (votesIn, isUnheard, hasOlderMembers);
+    public void Update(Func<Member, string?> votesIn, Func<Member, bool> isUnheard) =>
+        (_votesIn, _isUnheard) = (votesIn, isUnheard);
 }

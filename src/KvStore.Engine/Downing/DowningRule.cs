@@ -41,7 +41,6 @@ internal sealed class DowningRule(UniqueAddress self, DowningPolicy policy)
     private readonly HashSet<UniqueAddress> _heardAgain = [];
     private Dictionary<UniqueAddress, long> _silentMs = [];
     private UniqueAddress[] _unheard = [];
-    private long _brokenLinkMs;
     private long _strandedMs;
     private long _calledAtMs;
     private long _graceUntilMs = long.MinValue;
@@ -71,7 +70,6 @@ internal sealed class DowningRule(UniqueAddress self, DowningPolicy policy)
         List<UniqueAddress> suspected =
             [.. members.Where(m => m.IsSuspected && !m.IsGone && m.Node != self).Select(static m => m.Node)];
         CountSilence(connected, silent, stepMs);
-        _brokenLinkMs = suspected.Count == 0 ? 0 : _brokenLinkMs + stepMs;
         var isStranded = connected.TrueForAll(static m => m.IsJoining || m.IsGone)
             && members.Any(static m => m.IsCounted);
         _strandedMs = isStranded ? _strandedMs + stepMs : 0;
@@ -82,9 +80,9 @@ internal sealed class DowningRule(UniqueAddress self, DowningPolicy policy)
             return Leave("the others have removed this node from the cluster");
         if (silent.Count == 0 && isStranded)
             return _strandedMs >= SilenceMs ? Leave(Stranded) : null;
-        return silent.Count == 0 ? ResolveBrokenLinks(members, suspected)
-            : ResolveSplit(own, connected, silent) is { } down ? down
-            : Withdraw(members, [.. suspected.Except(_silentMs.Keys)]);
+        if (silent.Count > 0 && ResolveSplit(own, connected, silent) is { } down)
+            return down;
+        return Withdraw(members, [.. suspected.Except(_silentMs.Keys)]);
     }
 
     private bool IsConnected(MemberView member) =>
@@ -145,27 +143,10 @@ internal sealed class DowningRule(UniqueAddress self, DowningPolicy policy)
         return sides.IsUrgent ? new(nodes, "no contact with this majority, and a node waits to join or leave") : null;
     }
 
-    private DowningStep? ResolveBrokenLinks(IReadOnlyList<MemberView> members, List<UniqueAddress> ends)
-    {
-        // Akka's resolver on an older member would down all members before long. A node never sees itself suspected,
-        // so the higher end sees only the lower one, and does nothing.
-        if (policy.HasOlderMembers
-            && _brokenLinkMs >= policy.StableAfterMs
-            && ends.Max() is { } highest
-            && (ends.Count > 1 || highest.CompareTo(self) > 0))
-        {
-            _brokenLinkMs = 0;
-            return new DowningStep.Down([highest], "it has a broken link, which older members do not tolerate");
-        }
-        return Withdraw(members, ends);
-    }
-
-    // It does not wait for silent members, since flapping links always leave one. An older member withdraws nothing,
-    // and takes the withdrawals of others for flapping.
-    private DowningStep.WithdrawSuspicion? Withdraw(IReadOnlyList<MemberView> members, List<UniqueAddress> ends) =>
-        ends.Count > 0 && !policy.HasOlderMembers && members.Any(static m => m.Status != MemberStatus.Up)
-            ? new(ends)
-            : null;
+    // It does not wait for silent members, since flapping links always leave one.
+    private static DowningStep.WithdrawSuspicion? Withdraw(
+        IReadOnlyList<MemberView> members, List<UniqueAddress> ends) =>
+        ends.Count > 0 && members.Any(static m => m.Status != MemberStatus.Up) ? new(ends) : null;
 
     // Only itself: gossip could carry any other decision of a minority to healthy members.
     private DowningStep.Down Leave(string reason) => new([self], reason);

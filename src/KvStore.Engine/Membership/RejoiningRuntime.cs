@@ -122,8 +122,8 @@ internal sealed class RejoiningRuntime : INodeRuntime
         }
     }
 
-    public void ReportMembers(Func<Member, string?> votesIn, Func<Member, bool> isUnheard, bool hasOlderMembers) =>
-        _downing?.Policy.Update(votesIn, isUnheard, hasOlderMembers);
+    public void ReportMembers(Func<Member, string?> votesIn, Func<Member, bool> isUnheard) =>
+        _downing?.Policy.Update(votesIn, isUnheard);
 
     public IReadOnlyList<ActorSummary> ListActors(string start, int depth) =>
     [

@@ -65,8 +65,7 @@ public interface INodeRuntime
     /// <summary>Tells the downing rule, if there is one, what the store knows of the members.</summary>
     /// <param name="votesIn">Returns the group in which a member may vote, or null. Called on any thread.</param>
     /// <param name="isUnheard">Whether a member's store has fallen silent. Called on any thread.</param>
-    /// <param name="hasOlderMembers">Whether a member runs a release without the rule.</param>
-    void ReportMembers(Func<Member, string?> votesIn, Func<Member, bool> isUnheard, bool hasOlderMembers)
+    void ReportMembers(Func<Member, string?> votesIn, Func<Member, bool> isUnheard)
     {
     }
 }

@@ -3,8 +3,8 @@ namespace KvStore.Engine.Wire;
 /// <content>
 /// An Akka.Remote association is a control connection and a data connection, whose Hellos carry the same random uid.
 /// The content of each Message is one PDU of Akka.Remote. An outside connection carries one Message, and ends.
-/// From replication protocol 18 on, a data connection also carries Direct frames. They have the layout of a Message,
-/// and contain one message of the store without Akka.Remote's envelopes.
+/// A data connection also carries Direct frames. They have the layout of a Message, and contain one message of the
+/// store without Akka.Remote's envelopes.
 /// </content>
 internal static partial class Frames
 {

@@ -7,10 +7,7 @@ namespace KvStore.Engine.Transport;
 /// firewall can reset and refuse connections, but only the peer's kernel closes this one in order. Used on the
 /// <see cref="ControlLoop"/>.
 /// </summary>
-/// <remarks>
-/// It is an outside connection with the uid of its association. An older build closes it after a few seconds, and is
-/// then judged by its port alone.
-/// </remarks>
+/// <remarks>It is an outside connection with the uid of its association.</remarks>
 internal static class Lifeline
 {
     /// <summary>The caller waits this long after the association, since a kernel closes sockets in any order.</summary>

@@ -112,8 +112,6 @@ internal sealed class CutReader(long momentMs, bool isBeforeFlush, Action<ReadOn
         if (_leftOut.TryGetValue(record.Version.Incarnation, out var truncation)
             && truncation.Drops(record.Version.Incarnation, record.WrittenClock))
             return;
-        if (FirstFormat.IsUnconverted(record.Key))
-            record = FirstFormat.Convert(record);
         var replaced = mayBeCollected ? CopyReplay.OnlyIfPresent : VersionStamp.None;
         var room = _block.GetSpan(EntryRecord.MaxSize(record.Key.Length, record.Value.Length));
         var copy = new EntryRecord(record.Kind, record.Version, replaced, record.ExpiresAtMs, record.Key, record.Value);

@@ -113,7 +113,7 @@ internal static class FirstImport
         try
         {
             var (endpoints, log) = (node.Store.Endpoints, node.Store.System.Log);
-            while (endpoints.Status is not { IsLoading: false, IsRaisingProtocol: false })
+            while (endpoints.Status is not { IsLoading: false })
             {
                 node.Store.RefreshStatus();
                 if (await Task.WhenAny(node.Ended, Task.Delay(PollInterval, plan.Time)) == node.Ended)

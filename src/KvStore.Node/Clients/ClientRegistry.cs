@@ -57,15 +57,8 @@ public sealed class ClientRegistry
     /// <summary>The budget for their input and replies.</summary>
     internal MemoryBudget Memory { get; init; } = new();
 
-    /// <summary>The limits before protocol 16. A client within them may stall for any time.</summary>
+    /// <summary>A client within these limits may stall for any time.</summary>
     internal RequestLimits FramedLimits { get; init; } = RequestLimits.Default;
-
-    /// <summary>The limits that the active protocol allows. The store writes them, and connections read them.</summary>
-    internal RequestLimits Limits
-    {
-        get => Volatile.Read(ref field);
-        set => Volatile.Write(ref field, value);
-    } = RequestLimits.Default;
 
     /// <summary>How many there may be.</summary>
     public int MaxClients

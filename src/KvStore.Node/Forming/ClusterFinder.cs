@@ -62,6 +62,9 @@ internal sealed class ClusterFinder(
 
     public string? Obstacle { get; private set; }
 
+    // A folder of an earlier release stays closed until its node is in a cluster.
+    private bool IsReplaying => replica.Persistence.IsRecovering && !replica.Upgrades.AwaitsMembers;
+
     // A first start takes less, including FounderElection.NewDatabaseMs.
     private long PatienceMs => UsesDiscovery ? 20_000 : 10_000;
 
@@ -203,7 +206,7 @@ internal sealed class ClusterFinder(
         var own = Describe();
         var view = new FoundingView([.. contacts.Listed.Select(Place)], Voters)
         {
-            IsFirstSeed = contacts.IsFirstSeed && !replica.Persistence.IsRecovering,
+            IsFirstSeed = contacts.IsFirstSeed && !IsReplaying,
             Cluster = _targets.Best,
         };
         var isElected = !contacts.AwaitsJoin && _election.Step(own, view, nowMs);
@@ -249,7 +252,7 @@ internal sealed class ClusterFinder(
         || (replica.Status.Registry.Find(new(id)) is { } entry && Majorities.Votes(replica.Status.Registry, entry));
 
     // A forgotten voter that is loading again needs a cluster to take its reserved vote back.
-    private ulong[] OwnIds(bool hasData) => replica.Persistence.IsRecovering ? [] :
+    private ulong[] OwnIds(bool hasData) => IsReplaying ? [] :
     [
         .. replica.Status.Registry.ReservedVotes.Where(e => e.Name == replica.Administration.Settings.Name)
             .Select(static e => e.ReplicaId.Value).Concat(hasData ? [replica.Status.ReplicaId.Value] : []),
@@ -257,7 +260,7 @@ internal sealed class ClusterFinder(
 
     private Candidate Describe()
     {
-        if (replica.Persistence.IsRecovering)
+        if (IsReplaying)
             return default;
         var hasData = replica.Status.IsComplete;
         if (hasData || replica.Status.Registry.Generation != 0 || replica.Groups.Map.Epoch > 0)
@@ -274,7 +277,7 @@ internal sealed class ClusterFinder(
         ulong[] sees = own.Consent is { } consent ? [consent] : [];
         var picture = new ClusterPicture([], IsSettled: false, OwnIds(own.HasData), SinceMs: 0, sees)
         {
-            // Never beside a consent, which older nodes expect to be alone in its list.
+            // Never beside a consent, which is alone in its list.
             HasMajority = own is { MayFound: true, Consent: null } ? true : null,
         };
         return HealingCodec.TryEncode(new Sighting(picture, isAnswer))!;

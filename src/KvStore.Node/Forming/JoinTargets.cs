@@ -25,8 +25,7 @@ internal sealed class JoinTargets
 
     public void OnCluster(Address member, ClusterPicture picture, long nowMs, bool isStranger = false)
     {
-        // An older release does not say. Without groups, the only majority is the one that a founder has around it.
-        var hasMajority = picture.HasMajority ?? (picture.Lineage != 0);
+        var hasMajority = picture.HasMajority == true;
         var kind = isStranger ? NearbyCluster.Stranger : hasMajority ? NearbyCluster.Majority : NearbyCluster.Minority;
         if (_members.TryGetValue(member, out var known) || _members.Count < DiscoverySettings.MaxNodes)
             _members[member] = new(picture, kind, nowMs, known.AskedMs);

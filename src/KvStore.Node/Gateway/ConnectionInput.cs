@@ -74,7 +74,6 @@ internal sealed partial class ConnectionInput(
     /// <summary>Fills an empty batch with the complete commands; false if there are none.</summary>
     public bool TryParse(CommandBatch batch, ClientSession session)
     {
-        _parser.Use(gateway.Clients.Limits);
         for (; _parsedChunks < _chunks.Count && MayParse(batch, session); _parsedChunks++, _parsedBytes = 0)
         {
             var (bytes, length) = _chunks[_parsedChunks];

@@ -21,7 +21,7 @@ internal sealed record ClusterPicture(
     /// <summary>The lineage of its slot map, by which different groups recognise each other; 0 without a map.</summary>
     public ulong Lineage { get; init; }
 
-    /// <summary>Whether it has most voters of some group; null from a node of an older release.</summary>
+    /// <summary>Whether it has most voters of some group; null in the picture of a node outside any cluster.</summary>
     public bool? HasMajority { get; init; }
 
     /// <summary>The node that describes it. It is not encoded, since the receiver knows the sender.</summary>

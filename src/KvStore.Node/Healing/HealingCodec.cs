@@ -12,8 +12,8 @@ namespace KvStore.Node.Healing;
 /// members  := u16 count | (text address | i32 uid)*
 /// text     := u8 length in bytes | UTF-8
 /// </code>
-/// The last cluster seen may be a mark instead: 1 if the sender's has a majority, 0 if not. Older releases take it for
-/// a cluster that they do not know. An automatic move ends with an empty address, which they ignore.
+/// The last cluster seen may be a mark instead: 1 if the sender's has a majority, 0 if not. An automatic move ends
+/// with an empty address.
 /// </summary>
 internal static class HealingCodec
 {

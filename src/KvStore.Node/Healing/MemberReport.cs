@@ -26,9 +26,7 @@ internal sealed class MemberReport(INodeRuntime runtime, Replica replica)
         var unheard = MembersOf(nodes.Where(static node => !node.IsHeard));
         runtime.ReportMembers(
             member => VotesIn(member, map, nonVoters),
-            member => unheard.Contains(PeerDirectory.Key(member.UniqueAddress)),
-            nodes.Exists(node =>
-                replica.Upgrades.Of(node.Name) is { } build && !Capability.DowningRule.IsIn(build.Newest)));
+            member => unheard.Contains(PeerDirectory.Key(member.UniqueAddress)));
     }
 
     /// <summary>The members that are neither down nor exiting.</summary>

@@ -15,12 +15,12 @@ internal static class Sides
     {
         if (mine.Members.Count == 0 || theirs.Members.Count == 0 || mine.Overlaps(theirs))
             return null;
-        if (mine.HasMajority is { } here && theirs.HasMajority is { } there && here != there)
-            return there;
+        if (mine.HasMajority != theirs.HasMajority)
+            return theirs.HasMajority == true;
         if (mine.Replicas.Count != theirs.Replicas.Count)
             return mine.Replicas.Count < theirs.Replicas.Count;
-        // A cluster with an unreachable member admits nobody until that is downed. Older releases do not compare this.
-        if (mine.HasMajority is not null && theirs.HasMajority is not null && mine.IsSettled != theirs.IsSettled)
+        // A cluster with an unreachable member admits nobody until that is downed.
+        if (mine.IsSettled != theirs.IsSettled)
             return theirs.IsSettled;
         if (mine.SinceMs != theirs.SinceMs)
             return mine.SinceMs > theirs.SinceMs;

@@ -6,8 +6,7 @@ using KvStore.Serving.Views;
 namespace KvStore.Node.Log;
 
 /// <summary>Lists and reads the kept and current files on the disk's thread, up to the synced position.</summary>
-internal sealed class HistoryFiles(
-    DurabilitySettings settings, WriteAheadLog log, HistoryRetention retention, ReplicaId folderId) : IHistoryFiles
+internal sealed class HistoryFiles(WriteAheadLog log, HistoryRetention retention, ReplicaId folderId) : IHistoryFiles
 {
     /// <summary>A sync may have to wait for one read.</summary>
     private const int MaxReadBytes = 1024 * 1024;
@@ -18,9 +17,7 @@ internal sealed class HistoryFiles(
     private readonly LogWriter _writer = log.Writer!;
     private readonly Queue<(long Items, DiskResult<HistoryListing> Result)> _listings = [];
 
-    public string? Refusal => log.Markers.IsActive ? null
-        : settings.HistoryRetention <= TimeSpan.Zero ? "kv.history.retention is 0"
-        : "it needs protocol 17; finish the upgrade first";
+    public string? Refusal => log.Markers.IsActive ? null : "kv.history.retention is 0";
 
     public LogPosition Synced => _writer.Synced;
 

@@ -37,13 +37,7 @@ internal sealed class SetAsideWriter : IEntryVisitor
     {
         (_disk, Name, Held) = (disk, name, held);
         var definitions = replica.Definitions.Current;
-        // The header is written before any key is read.
-        var format = Math.Max(
-            BackupFormat.VersionOfProtocol(replica.Upgrades.Own.Required),
-            definitions.HasIndexes ? BackupFormat.IndexesVersion
-                : held is null ? BackupFormat.Version
-                : BackupFormat.ConfigurationVersion);
-        _backup = new(_buffer, replica.NowMs, format);
+        _backup = new(_buffer, replica.NowMs);
         foreach (var (_, code) in definitions.Libraries)
             _backup.AddLibrary(Encoding.Latin1.GetBytes(code));
         foreach (var (_, commands) in definitions.Indexes)
@@ -114,7 +108,7 @@ internal sealed class SetAsideWriter : IEntryVisitor
 
     private IEnumerable<int> Walk(Replica replica)
     {
-        var walk = new BackupWalk(replica.Data, this, BackupFormat.Version) { IsStill = true };
+        var walk = new BackupWalk(replica.Data, this) { IsStill = true };
         while (!walk.IsOver)
             yield return walk.Step();
     }

@@ -20,6 +20,15 @@ internal sealed partial class StoreDisk
             new Reminder(_store, RecoverStep.Instance).TellAtEndOfRound();
             return;
         }
+        _replayed = tail;
+        ContinueAfterReplay();
+    }
+
+    private void ContinueAfterReplay()
+    {
+        if (_replayed is not { } tail || !_replica.Upgrades.MayOpenLog())
+            return;
+        _replayed = null;
         if (_repair.Begin(tail, Recovery.Report!))
             StepRepair();
         else
@@ -71,7 +80,7 @@ internal sealed partial class StoreDisk
     {
         var reach = new HistoryReach(disk, _settings.HistoryRetention, _replica, Log.Markers, _operatorLog);
         _retention = new(disk, _settings, _replica, Log, _snapshots!, reach, _archive);
-        _history = new(_settings, Log, _retention, _replica.Persistence.Folder);
+        _history = new(Log, _retention, _replica.Persistence.Folder);
         writer.KeptAtMs = file =>
             Log.Markers.IsActive && !_retention.KeepsNothing && !_scrub!.IsUseless(file) ? _replica.NowMs : null;
         // History was turned off, or the last run ended before its purge did.

@@ -33,6 +33,9 @@ internal sealed partial class StoreDisk : IStoreLog
     // The completed syncs in the store's mailbox. Raised by the disk's thread, and lowered on the store's turn.
     private int _unreadSyncs;
 
+    // The end of the replayed log, while nothing may be written yet.
+    private LogTail? _replayed;
+
     // Null until recovery has finished.
     private Snapshotter? _snapshots;
     private RollbackSteps? _rollback;
@@ -163,6 +166,7 @@ internal sealed partial class StoreDisk : IStoreLog
 
     public void Tick()
     {
+        ContinueAfterReplay();
         _repair.Tick(Log, IsSnapshotting);
         if (!_isRepairStepQueued)
             StepRepair();

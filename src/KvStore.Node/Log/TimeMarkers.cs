@@ -16,10 +16,8 @@ internal sealed class TimeMarkers(Replica replica, bool isEnabled)
     private long _clockMs;
     private long _markedMs;
 
-    /// <summary>Stays true once a marker is written, since unmarked items would seem to be of its time.</summary>
-    public bool IsActive => isEnabled
-        && (_markedMs > 0 || replica.Persistence.HasTimeMarkers
-            || replica.Upgrades.Has(Capability.TimeMarkers));
+    /// <summary>Whether the history is turned on.</summary>
+    public bool IsActive => isEnabled;
 
     /// <summary>The marker that ends a snapshot.</summary>
     public IEnumerable<LogItem> Trailer => MayMark ? [new TimeItem(Math.Max(replica.NowMs, _markedMs))] : [];
@@ -30,13 +28,10 @@ internal sealed class TimeMarkers(Replica replica, bool isEnabled)
     /// <summary>Appends an item, and its marker if it needs one.</summary>
     public void Append(LogWriter writer, LogItem item)
     {
-        if (MayMark)
+        // An older build must meet this item before any marker.
+        if (MayMark && item is not ProtocolItem)
             Mark(writer, item);
         writer.Append(item);
-        // The history begins here. An older build must meet this item before any marker.
-        if (isEnabled && item is ProtocolItem raised && Capability.TimeMarkers.IsIn(raised.Active)
-            && !replica.Persistence.Salvage.IsRunning)
-            Mark(writer, item);
     }
 
     private void Mark(LogWriter writer, LogItem item)

@@ -66,10 +66,7 @@ public static class Concerns
             yield return new("data",
                 $"the node runs no writes, because min-replicas-to-write needs {status.MissingReplicas} more in contact",
                 "start the other nodes, check the network, or lower that with CONFIG SET");
-        if (status is { IsReplyingAlone: true, Copies: CopyState.Pending })
-            yield return new("data", "the node replies without a copy, because wait-for-copy needs protocol 19",
-                "upgrade all nodes, and lift protocol-limit");
-        else if (status.IsReplyingAlone)
+        if (status.IsReplyingAlone)
             yield return new("data", "the node replies without a copy, because no peer confirms its writes in time",
                 "start the other nodes, or check the network and their disks");
     }
@@ -125,10 +122,8 @@ public static class Concerns
             if (status is { IsLoading: true, Upkeep.DamageQuestion: not null } or { AwaitsConsent: true }
                 || status.Upkeep.Disks.Any(disk => disk.Node == name))
                 continue;
-            var remedy = !Capability.AutomaticForgetting.IsIn(status.Protocol.Active)
-                ? $"{Restart}; if it will not come back, run kv forget {name}"
-                : $"{Restart}. A majority of the voters forgets it when kv.replication.forget-after allows"
-                    + $"; if it will not come back, you can run kv forget {name}";
+            var remedy = $"{Restart}. A majority of the voters forgets it when kv.replication.forget-after allows"
+                + $"; if it will not come back, you can run kv forget {name}";
             if (status.Members.Any(member => member.Name == name && member.State == "ready"))
                 yield return new(Concern.AbsentNode, $"{name} runs, but the replica of its former data folder is away",
                     "a majority of the voters forgets that replica; without one, run kv keep to accept that commits "

@@ -30,9 +30,6 @@ public sealed record NodeStatus
     /// <summary>Its protocol versions.</summary>
     public ProtocolReport Protocol { get; init; }
 
-    /// <summary>True while a newer protocol is about to become active, as on every new node.</summary>
-    public bool IsRaisingProtocol { get; init; }
-
     /// <summary>The actor engine that it runs on: <c>embedded</c> or <c>akka</c>.</summary>
     public required string Engine { get; init; }
 
@@ -58,7 +55,7 @@ public sealed record NodeStatus
     public bool IsOnlyReplica { get; init; }
 
     /// <summary>True if the node replies without a copy despite <c>wait-for-copy</c>.</summary>
-    public bool IsReplyingAlone => !IsLoading && !IsOnlyReplica && Copies is CopyState.Alone or CopyState.Pending;
+    public bool IsReplyingAlone => !IsLoading && !IsOnlyReplica && Copies == CopyState.Alone;
 
     /// <summary>The commands.</summary>
     public required ExecutorFigures Commands { get; init; }

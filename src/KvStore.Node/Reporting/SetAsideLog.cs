@@ -56,7 +56,6 @@ internal sealed class SetAsideLog(ILoggingAdapter log, Replica replica)
     private static string Describe(MergeObstacle obstacle) => obstacle switch
     {
         MergeObstacle.Setting => "kv.replication.merge-on-return is off",
-        MergeObstacle.OldProtocol => "the cluster's upgrade to 0.4.0 is not complete",
         MergeObstacle.Flush => "they follow a FLUSHALL that the majority has not run",
         MergeObstacle.UnknownCutoff => "some may have been deleted since, by the majority or in a damaged log",
         MergeObstacle.Memory => "this node has no memory for a second copy of them",

@@ -71,15 +71,14 @@ internal sealed class InitialUsers
         if (!isServing)
             return;
         // A peer may have applied this file while the node was away.
-        if (_isPending && _store.HasNotes && _store.MatchesPeers)
+        if (_isPending && _store.MatchesPeers)
             _isPending = !History.HasRecorded && !Check.HasChanged && !TryApply();
         if (hasBegun)
             _accounts.Presume([]);
         if (hasBegun && _problem is not null)
             _log.UsersNotLoaded(_file.Name, _problem);
         Check.Refresh();
-        var isSettled = !_isPending || !_store.HasNotes;
-        if (!_owesWarning || !isSettled || Check.Differing is not { } differing)
+        if (!_owesWarning || _isPending || Check.Differing is not { } differing)
             return;
         _owesWarning = false;
         if (differing.Count > 0)

@@ -59,6 +59,7 @@ internal sealed class NodeServices : IDisposable
         var views = CreateViews(shard);
         Commands = new CommandParts(settings.Gateway?.Commands ?? StoreCommands.Table, views, settings.FramedLimits())
         {
+            Limits = settings.Limits,
             Memory = node.Clients.Memory,
             Messages = Links.Window,
         };
@@ -121,9 +122,6 @@ internal sealed class NodeServices : IDisposable
     {
         Messages.Release();
         _users.AfterMessage();
-        var isUpgraded = _replica.Upgrades.Has(Capability.LongValues);
-        if (isUpgraded != ReferenceEquals(Commands.Limits, _node.Settings.Limits))
-            _node.Clients.Limits = Commands.Limits = isUpgraded ? _node.Settings.Limits : _node.Settings.FramedLimits();
         // Without waiting for a tick, so that a node that joins has the scripts by the time it serves.
         if (message is ReplicaStatus or MapUpdate or ClusterEvent.IClusterDomainEvent
             or ClusterEvent.CurrentClusterState)
@@ -205,10 +203,7 @@ internal sealed class NodeServices : IDisposable
             Cluster = _cluster.Administration,
             Data = new DataAdministration(settings, endpoints, _replica, shard.Peers),
             Snapshots = new StoreSnapshots(_info, shard.Log, endpoints),
-            Scripts = new SharedScripts(_scripts, Links, () => _replica.NowMs)
-            {
-                SharesKept = () => _replica.Upgrades.Has(Capability.SharedScripts),
-            },
+            Scripts = new SharedScripts(_scripts, Links, () => _replica.NowMs),
             Users = accounts,
             Subscriptions = Messages.Subscriptions,
         };

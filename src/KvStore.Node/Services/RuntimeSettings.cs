@@ -116,7 +116,7 @@ internal static class RuntimeSettings
             .In("kv.gateway.tcp-keepalive", static seconds => seconds + "s"),
         Setting.Fixed("replica-announce-ip", settings.Gateway?.AdvertisedHost ?? ""),
         Setting.Fixed("replica-announce-port", $"{settings.Gateway?.AdvertisedPort ?? 0}"),
-        new("proto-max-bulk-len", () => clients.Limits.MaxValueBytes.ToString()),
+        Setting.Fixed("proto-max-bulk-len", settings.Limits.MaxValueBytes.ToString()),
         Setting.Fixed("client-query-buffer-limit", settings.Limits.MaxRequestBytes.ToString()),
         OutputLimitSetting.Of(settings.Gateway ?? new GatewaySettings()),
     ];

@@ -35,8 +35,6 @@ internal sealed class StatusReporter(
             Name = views.Server.NodeName,
             Version = views.Server.Version,
             Protocol = replica.Upgrades.Own,
-            // A disk that refuses writes cannot store the version.
-            IsRaisingProtocol = replica.Upgrades.Target > replica.Upgrades.Active && views.Server.WriteRefusal is null,
             Engine = ActorEngine.Name,
             StartedAtMs = views.Server.StartedAtMs,
             Membership = views.Cluster.Self.Status,

@@ -59,7 +59,7 @@ internal sealed class UpkeepReporter(NodeEnvironment node, Replica replica, ISer
         info.Field("kv.limits.memory", settings.MemoryLimitBytes);
         info.Field("kv.limits.eviction", Eviction);
         info.Field("kv.limits.key", node.Settings.Limits.MaxKeyBytes);
-        info.Field("kv.limits.value", node.Clients.Limits.MaxValueBytes);
+        info.Field("kv.limits.value", node.Settings.Limits.MaxValueBytes);
         info.Field("kv.consistency.voters", settings.LeastVoters);
         info.Field("stored_voters", replica.Status.Registry.Floor.Voters);
         info.Field(CopyModes.Path, CopyModes.ChoiceOf(replica.CopyWait.Mode));

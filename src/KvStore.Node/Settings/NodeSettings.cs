@@ -141,7 +141,7 @@ public sealed record NodeSettings
         return NodeSettingsReader.Read(config);
     }
 
-    /// <summary>The limits before protocol 16, when a value or a transaction had to fit into a frame.</summary>
+    /// <summary>The limits within which a value or a transaction fits into one frame between nodes.</summary>
     internal RequestLimits FramedLimits()
     {
         var replica = Replica with { LongestBytes = (Limits.MaxKeyBytes, Limits.MaxValueBytes) };
@@ -152,7 +152,6 @@ public sealed record NodeSettings
             // What was written before may take half of a usual message.
             MaxTransactionBytes =
                 Math.Min(Limits.MaxTransactionBytes, replica.LongestMessageBytes - (replica.MessageBytes / 2)),
-            AwaitsUpgrade = replica.FramedValueBytes() < Limits.MaxValueBytes,
         };
     }
 

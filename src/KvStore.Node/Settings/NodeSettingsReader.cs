@@ -195,8 +195,8 @@ internal static class NodeSettingsReader
 
     private static void CheckFrame(int frame, RequestLimits limits)
     {
-        // Until all nodes have agreed on protocol 16, values up to the earlier default travel whole.
-        var valueBytes = Math.Min(limits.MaxValueBytes, WriteLimits.EarlierValueBytes);
+        // Longer values travel in parts.
+        var valueBytes = Math.Min(limits.MaxValueBytes, WriteLimits.FramedValueBytes);
         var needed = (long)limits.MaxKeyBytes + valueBytes + PeerCodec.OverheadBytes;
         if (frame < needed)
         {

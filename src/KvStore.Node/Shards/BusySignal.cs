@@ -87,8 +87,7 @@ internal sealed class BusySignal(
     {
         if (endpoints.Status is not { } status)
             return;
-        if (status.Protocol.Active >= report.SinceProtocol)
-            peers.Broadcast(report);
+        peers.Broadcast(report);
         endpoints.Status = status with
         {
             Upkeep = status.Upkeep with { Disks = [new(status.Name, report.Describe(status.Name), IsFault: true)] },

@@ -115,11 +115,9 @@ internal sealed class LargeMessages(ClusterLink link, Replica replica)
         message is ReplicaStatus or NodeHeartbeat or StillBusy or DiskReport or ReachReport or LongScript;
 
     private bool TrySendDirect(Address address, PeerMessage message) =>
-        PeerCodec.IsDirect(message) && replica.Upgrades.Has(Capability.DirectFrames)
-        && link.TrySendDirect(address, message);
+        PeerCodec.IsDirect(message) && link.TrySendDirect(address, message);
 
-    private bool IsLarge(int sizeBytes) =>
-        sizeBytes > WindowBytes && replica.Upgrades.Has(Capability.LargeMessages);
+    private bool IsLarge(int sizeBytes) => sizeBytes > WindowBytes;
 
     /// <summary>Whether a large message is being sent.</summary>
     public bool HasWaiting()

@@ -192,8 +192,7 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
     public void PublishForCopy(Mutations message)
     {
         var quickest = replica.CopyWait.Quickest;
-        var maySendEarly = quickest != IncarnationId.None && replica.Upgrades.Has(Capability.EarlyMutations);
-        if (!maySendEarly || !_publications.MayHold(message, replica.ElapsedMs))
+        if (quickest == IncarnationId.None || !_publications.MayHold(message, replica.ElapsedMs))
         {
             Publish(message);
             return;
@@ -263,8 +262,8 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
         Large.Send(message, receivers);
     }
 
-    private bool MayPublishInFrames(PeerMessage message) => link.HasDirectFrames && _inGroup.Length > 0
-        && PeerCodec.IsDirectPublication(message) && replica.Upgrades.Has(Capability.DirectPublications);
+    private bool MayPublishInFrames(PeerMessage message) =>
+        link.HasDirectFrames && _inGroup.Length > 0 && PeerCodec.IsDirectPublication(message);
 
     private void Remove(Member member)
     {

@@ -111,11 +111,7 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
         try
         {
             // The sender waits for a log that is behind, but not for a full disk.
-            var whole = Peers.Large.Receive(part, sender, hasRoom: log.MayReceive(part) || log.IsBlocked);
-            // The log must name the protocol before it stores a value that older builds could not send.
-            if (whole is not null)
-                replica.Receive(part);
-            return whole;
+            return Peers.Large.Receive(part, sender, hasRoom: log.MayReceive(part) || log.IsBlocked);
         }
         catch (FormatException error)
         {

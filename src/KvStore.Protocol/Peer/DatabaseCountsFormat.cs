@@ -7,7 +7,7 @@ namespace KvStore.Protocol.Peer;
 /// The keys of each database in a heartbeat.
 /// <code>
 /// counts = count:1 { keys:8 expiring:8 }               databases 0, 1 and so on, of the first 16
-///        | FF count:2 { database keys:8 expiring:8 }   once a later one has keys, which needs protocol 18
+///        | FF count:2 { database keys:8 expiring:8 }   once a later one has keys
 /// </code>
 /// </summary>
 internal static class DatabaseCountsFormat

@@ -11,7 +11,7 @@ internal static class GroupFormats
 {
     private const int HeartbeatBytes = 256;
 
-    /// <summary>Set in the stage of a heartbeat's move if cold:8 ends the heartbeat, which needs protocol 18.</summary>
+    /// <summary>Set in the stage of a heartbeat's move if cold:8 ends the heartbeat.</summary>
     private const int ColdTierBit = 0x80;
     private const int MapBytes = 128;
     private const int GroupBytes = 32;

@@ -11,9 +11,8 @@ namespace KvStore.Protocol.Peer;
 /// load  replica 8, batches per second 8
 /// disk  replica 8, condition 1, delay-ms 8, is-stuck 1, asks-peers 1
 /// reach replica 8, receiver 8, sequence 8, sent 8, echo 8, state 1, is in core 1, coverage 4 × 4, followers 4,
-///       majority leader 8, voters; from protocol 17: receiver lags 1, sender is busy 1, backlog-ms 8,
-///       memory ceiling 8; from protocol 19: disk ceiling 8, longest write 8, hot ceiling 8, asks for report 1;
-///       from protocol 20: disk left 8, holes 8
+///       majority leader 8, voters, receiver lags 1, sender is busy 1, backlog-ms 8, memory ceiling 8,
+///       [disk ceiling 8, longest write 8, hot ceiling 8, asks for report 1, [disk left 8, holes 8]]
 /// </code>
 /// </summary>
 internal static class LeaderFormats
@@ -60,20 +59,15 @@ internal static class LeaderFormats
         to.Int32(reach.Followers);
         to.Incarnation(reach.MajorityLeader);
         to.Incarnations(report.Voters);
-        if (report.Verdict is not { } verdict)
-            return;
+        var verdict = report.Verdict;
         to.Flag(verdict.ReceiverLags);
         to.Flag(verdict.SenderIsBusy);
         to.Int64(verdict.BacklogMs);
         to.Int64(verdict.CeilingBytes);
-        if (report.SinceProtocol < ProtocolVersion.SafeTogether)
-            return;
         to.Int64(verdict.DiskCeilingBytes);
         to.Int64(verdict.WriteBytes);
         to.Int64(verdict.HotCeilingBytes);
         to.Flag(verdict.AsksForReport);
-        if (report.SinceProtocol < ProtocolVersion.OneCapacity)
-            return;
         to.Int64(verdict.DiskLeftBytes);
         to.Int64(verdict.HoleBytes);
     }
@@ -82,9 +76,10 @@ internal static class LeaderFormats
         from.Incarnation(), from.Incarnation(), from.Number(), from.Number(), from.Number(), ReadReach(ref from),
         from.Incarnations())
     {
-        Verdict = from.IsEmpty ? null : ReadVerdict(ref from),
+        Verdict = ReadVerdict(ref from),
     };
 
+    // Release 0.8.0 leaves out the last fields while they are 0.
     private static HealthVerdict ReadVerdict(ref ByteReader from)
     {
         var verdict = new HealthVerdict(from.Flag(), from.Flag(), from.Number(), from.Number());

@@ -12,8 +12,6 @@ internal static class MutationFormats
     public static IReadOnlyList<ByteFormat<PeerMessage>> All { get; } =
     [
         new ByteFormat<PeerMessage, Mutations>((byte)'M', Write, ReadMutations, SizeOf),
-        new ByteFormat<PeerMessage, MutationsPart>(
-            (byte)'t', Write, ReadPart, static m => (2 * sizeof(long)) + SizeOf(m.Part)),
         new ByteFormat<PeerMessage, Acknowledge>(
             (byte)'A',
             static (to, m) => WritePlace(to, m.Replica, m.Origin, m.Applied),
@@ -86,21 +84,6 @@ internal static class MutationFormats
         return origin != IncarnationId.None && first > 0 && count > 0 && first <= long.MaxValue - count
             ? new Mutations(origin, first, count, records) { Dependencies = dependencies, Sender = sender }
             : throw from.Malformed("mutations without an origin, a number or a record");
-    }
-
-    public static void Write(ByteWriter to, MutationsPart message)
-    {
-        to.Int64(message.First);
-        to.Int64(message.Last);
-        Write(to, message.Part);
-    }
-
-    public static MutationsPart ReadPart(ref ByteReader from)
-    {
-        var message = new MutationsPart(from.Number(), from.Number(), ReadMutations(ref from));
-        return message.First > 0 && message.First <= message.Part.First && message.Part.Last <= message.Last
-            ? message
-            : throw from.Malformed("a part outside its mutations");
     }
 
     private static void Write(ByteWriter to, BackfillEnd message)

@@ -34,7 +34,7 @@ public sealed class OutgoingMessage(PeerMessage message, long number)
         {
             Mutations mutations => mutations.Records,
             Accept { Entry: { } entry } => entry.Records,
-            TailPart tail => tail.Part.Part.Records,
+            TailEntry tail => tail.Entry.Records,
             TransferChunk chunk => chunk.Records,
             SlotChunk chunk => chunk.Records,
             _ => default,

@@ -5,8 +5,8 @@ using KvStore.Core.Versioning;
 namespace KvStore.Protocol.Peer;
 
 /// <summary>
-/// The bytes of the messages between replicas: a byte with <see cref="PeerMessage.SinceProtocol"/>, and then the
-/// fields, little-endian. The manifest, one letter, says which message it is.
+/// The bytes of the messages between replicas: a byte with the version, and then the fields, little-endian. The
+/// manifest, one letter, says which message it is.
 /// </summary>
 public static class PeerCodec
 {
@@ -14,6 +14,12 @@ public static class PeerCodec
     /// What a message takes beside keys, values and names: what a frame must hold on top of the largest record.
     /// </summary>
     public const int OverheadBytes = 64 * 1024;
+
+    /// <summary>
+    /// The version byte of every message of protocol 20. Release 0.8.0 refuses one above the protocol that added the
+    /// message, and sends any from this one on.
+    /// </summary>
+    private const byte FirstVersion = 14;
 
     private static readonly FormatTable<PeerMessage> Formats =
         new([
@@ -39,7 +45,7 @@ public static class PeerCodec
     {
         var (format, typed) = (Formats.Of(message), (PeerMessage)message);
         var to = new ByteWriter(sizeof(byte) + format.SizeOf(typed) - omitted.Length) { Omitted = omitted };
-        to.Byte(typed.SinceProtocol);
+        to.Byte(VersionOf(typed));
         format.Write(to, typed);
         return to;
     }
@@ -57,7 +63,7 @@ public static class PeerCodec
         var (format, typed) = (Formats.Of(message), (PeerMessage)message);
         var to = new ByteWriter((2 * sizeof(byte)) + format.SizeOf(typed));
         to.Byte(format.Key);
-        to.Byte(typed.SinceProtocol);
+        to.Byte(VersionOf(typed));
         format.Write(to, typed);
         return to.ToArray();
     }
@@ -86,19 +92,22 @@ public static class PeerCodec
     public static PeerMessage Decode(byte[] bytes, string manifest, ulong clockLimit = HybridClock.Limit) =>
         Read(bytes, manifest, clockLimit);
 
+    private static byte VersionOf(PeerMessage message) =>
+        message.SinceProtocol is > ProtocolVersion.Oldest and var version ? version : FirstVersion;
+
     private static PeerMessage Read(ReadOnlyMemory<byte> bytes, string manifest, ulong clockLimit)
     {
         var from = new ByteReader(bytes, "message between replicas") { ClockLimit = clockLimit };
         var version = from.Byte();
-        if (version is < ProtocolVersion.RollingUpgrades or > ProtocolVersion.Newest)
+        if (version is < FirstVersion or > ProtocolVersion.Newest)
             throw new FormatException(
-                $"A peer uses version {version} of the replication protocol; this node speaks versions "
-                + $"{ProtocolVersion.Oldest} to {ProtocolVersion.Newest}.");
+                $"A peer uses version {version} of the replication protocol; this node reads versions "
+                + $"{FirstVersion} to {ProtocolVersion.Newest}.");
         var format = manifest is [< (char)128 and var letter] ? Formats.Find((byte)letter) : null;
         var message = (format ?? throw from.Malformed($"unknown kind '{manifest}'")).Read(ref from);
         from.End();
         // A later version may add fields at the end.
-        return version <= Math.Max(message.SinceProtocol, ProtocolVersion.LastingFaults)
+        return version <= message.SinceProtocol
             ? message
             : throw from.Malformed($"the fields of version {version} are missing");
     }

@@ -12,8 +12,8 @@ namespace KvStore.Protocol.Peer;
 /// Accept       head, round 8, position, beyond, (0 | 1, mutations | 2, name)
 /// Accepted     head, round 8
 /// Outbid       head
-/// TailRequest  head, from 8
-/// TailPart     head, part
+/// TailRequest  head, number 8
+/// TailEntry    head, first 8, last 8, mutations
 /// Decided      head, number 8, dependencies
 /// ReadQuestion replica 8, registry 8, number 8
 /// ReadAnswer   head, asker 8, number 8, votes 1, (0 | 1, applied, committed 16, durable, time 8, epoch 8, holds 1)
@@ -37,8 +37,8 @@ internal static class QuorumFormats
             (byte)'#', WriteHead, static (ref from) => new(from.Incarnation(), from.UInt64(), from.Stamp())),
         new ByteFormat<PeerMessage, TailRequest>(
             (byte)'?', Write, static (ref from) => new(from.Incarnation(), from.UInt64(), from.Stamp(), from.Number())),
-        new ByteFormat<PeerMessage, TailPart>(
-            (byte)'!', Write, ReadPart, static m => HeadBytes + MutationFormats.SizeOf(m.Part.Part)),
+        new ByteFormat<PeerMessage, TailEntry>(
+            (byte)'!', Write, ReadTailEntry, static m => HeadBytes + MutationFormats.SizeOf(m.Entry)),
         new ByteFormat<PeerMessage, Decided>(
             (byte)'=',
             Write,
@@ -169,17 +169,25 @@ internal static class QuorumFormats
     private static void Write(ByteWriter to, TailRequest message)
     {
         WriteHead(to, message);
-        to.Int64(message.From);
+        to.Int64(message.Number);
     }
 
-    private static void Write(ByteWriter to, TailPart message)
+    private static void Write(ByteWriter to, TailEntry message)
     {
         WriteHead(to, message);
-        MutationFormats.Write(to, message.Part);
+        to.Int64(message.Entry.First);
+        to.Int64(message.Entry.Last);
+        MutationFormats.Write(to, message.Entry);
     }
 
-    private static TailPart ReadPart(ref ByteReader from) =>
-        new(from.Incarnation(), from.UInt64(), from.Stamp(), MutationFormats.ReadPart(ref from));
+    private static TailEntry ReadTailEntry(ref ByteReader from)
+    {
+        var (replica, registry, term) = (from.Incarnation(), from.UInt64(), from.Stamp());
+        var (first, last, entry) = (from.Number(), from.Number(), MutationFormats.ReadMutations(ref from));
+        return (first, last) == (entry.First, entry.Last)
+            ? new(replica, registry, term, entry)
+            : throw from.Malformed("a part of an entry");
+    }
 
     private static void Write(ByteWriter to, Accepted message)
     {

@@ -20,8 +20,6 @@ public enum RequestErrorKind
 /// <param name="Message">The error line without the leading <c>-</c>, beginning with its code (<c>ERR</c>).</param>
 public sealed record RequestError(RequestErrorKind Kind, string Message)
 {
-    private const string UntilUpgraded = " until all nodes use protocol 16";
-
     internal static RequestError InvalidMultibulkLength { get; } = Protocol("invalid multibulk length");
 
     internal static RequestError InvalidBulkLength { get; } = Protocol("invalid bulk length");
@@ -77,7 +75,7 @@ public sealed record RequestError(RequestErrorKind Kind, string Message)
 
     /// <summary>A value would be longer than <see cref="RequestLimits.MaxValueBytes"/>.</summary>
     private static RequestError ValueTooLong(long bytes, RequestLimits limits) =>
-        Exceeds("value", bytes, limits.MaxValueBytes, limits.AwaitsUpgrade ? UntilUpgraded : "");
+        Exceeds("value", bytes, limits.MaxValueBytes);
 
     /// <summary>
     /// A field of a hash and its value, which the nodes exchange as one record, are together longer than
@@ -91,8 +89,7 @@ public sealed record RequestError(RequestErrorKind Kind, string Message)
     public static RequestError TransactionTooLong(long bytes, RequestLimits limits) => new(
         RequestErrorKind.Limit,
         $"ERR transaction of {bytes} bytes exceeds the limit of {limits.MaxTransactionBytes} bytes, "
-            + "which follows from "
-            + (limits.AwaitsUpgrade ? "maximum-frame-size" + UntilUpgraded : "kv.limits.request"));
+            + "which follows from kv.limits.request");
 
     /// <summary>
     /// The keys that a connection watches would take more than <see cref="RequestLimits.MaxTransactionBytes"/>.
@@ -121,8 +118,8 @@ public sealed record RequestError(RequestErrorKind Kind, string Message)
             RequestErrorKind.Limit,
             $"ERR request of {count} arguments exceeds the limit of {limits.MaxArguments} arguments");
 
-    private static RequestError Exceeds(string what, long bytes, int limit, string note = "") =>
-        new(RequestErrorKind.Limit, $"ERR {what} of {bytes} bytes exceeds kv.limits.{what} ({limit} bytes){note}");
+    private static RequestError Exceeds(string what, long bytes, int limit) =>
+        new(RequestErrorKind.Limit, $"ERR {what} of {bytes} bytes exceeds kv.limits.{what} ({limit} bytes)");
 
     private static RequestError Protocol(string message) =>
         new(RequestErrorKind.Protocol, "ERR Protocol error: " + message);

@@ -33,7 +33,7 @@ public sealed record RequestLimits
     /// <summary>The parser and the batch each keep 8 bytes for an argument, even an empty one.</summary>
     private const int ArgumentOverheadBytes = 16;
 
-    /// <summary>The defaults before protocol 16, which any node accepts.</summary>
+    /// <summary>Limits within which a request fits into one frame between nodes.</summary>
     public static RequestLimits Default { get; } = new();
 
     /// <summary><c>kv.limits.key</c>: the longest key.</summary>
@@ -65,9 +65,6 @@ public sealed record RequestLimits
 
     /// <summary>Where a batch pauses so that its output can be flushed; one reply may go beyond it.</summary>
     public int MaxOutputBytes { get; init; } = 1024 * 1024;
-
-    /// <summary>True for lower limits than the configured ones, which apply until all nodes are upgraded.</summary>
-    public bool AwaitsUpgrade { get; init; }
 
     /// <summary>
     /// Sets the longest value. Requests and replies get room for it, unless their limits are below the defaults, and a

@@ -22,11 +22,11 @@ namespace KvStore.Protocol.Resp;
 /// </summary>
 public sealed partial class RequestParser
 {
-    private RequestLimits _limits;
+    private readonly RequestLimits _limits;
     private readonly ICommandLookup _commands;
 
     // An argument above this cannot be taken on the fast path without asking which limit applies to it.
-    private int _uncheckedArgumentBytes;
+    private readonly int _uncheckedArgumentBytes;
 
     /// <summary>Creates a parser for one connection.</summary>
     /// <param name="limits">What one request may cost.</param>
@@ -66,10 +66,6 @@ public sealed partial class RequestParser
 
     /// <summary>Bytes held for a request that is not complete yet.</summary>
     public int HeldBytes => (_scratch?.Length ?? 0) + (_partial.Length * Unsafe.SizeOf<ArgumentRange>());
-
-    /// <summary>Applies other limits from the next argument on.</summary>
-    public void Use(RequestLimits limits) =>
-        (_limits, _uncheckedArgumentBytes) = (limits, Math.Min(limits.MaxKeyBytes, limits.MaxValueBytes));
 
     /// <summary>
     /// Takes requests from <paramref name="input"/> into <paramref name="batch"/> until either ends, and returns where

@@ -106,8 +106,6 @@ internal sealed class IndexCatalog(Replica replica)
             throw new SearchException($"ERR an index's definition must not exceed {DefinitionSet.MaxIndexBytes} bytes");
         var entry = CatalogEntry.Parse(text);
         IndexAccess.Require(in context, entry.Schema ?? throw new SearchException(entry.Error!));
-        if (context.Replica.Upgrades.Active < SchemaParser.SinceProtocol(entry.Schema))
-            throw new SearchException("ERR an option is too new; upgrade all nodes, and lift protocol-limit");
     }
 
     // Some libraries send an empty argument in place of the option.

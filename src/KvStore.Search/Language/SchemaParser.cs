@@ -22,13 +22,6 @@ internal static class SchemaParser
     private const int MaxM = 512;
     private const int MaxEfConstruction = 4096;
 
-    /// <summary>The first protocol version whose nodes can all read a definition.</summary>
-    public static byte SinceProtocol(IndexSchema schema) =>
-        schema.LanguageField is not null
-        || (schema.Hints & (IndexHints.NoFreqs | IndexHints.NoFields | IndexHints.NoOffsets)) != IndexHints.None
-            ? ProtocolVersion.PeerHealth
-            : Stemmer.SinceProtocol(schema.Language);
-
     // FT.CREATE name {option} SCHEMA field {field}
     public static IndexSchema Create(string[] args)
     {

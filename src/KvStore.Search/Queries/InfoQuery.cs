@@ -8,7 +8,7 @@ using KvStore.Search.Model;
 namespace KvStore.Search.Queries;
 
 /// <summary>FT.INFO. A part is the members of <see cref="IndexFigures"/> in their order.</summary>
-internal sealed class InfoQuery(IndexSchema schema, GraphUpkeep graphs, int protocol) : IndexQuery<IndexFigures>
+internal sealed class InfoQuery(IndexSchema schema, GraphUpkeep graphs) : IndexQuery<IndexFigures>
 {
     /// <summary>It waits this long for recent writes, and otherwise reports that the index is behind.</summary>
     private const int PatienceMs = 100;
@@ -50,14 +50,12 @@ internal sealed class InfoQuery(IndexSchema schema, GraphUpkeep graphs, int prot
         WriteOptional(to, result.LastFailure);
         WriteOptional(to, result.LastFailedKey);
         to.Write(result.Uses);
-        if (Capability.UnlinkedVectors.IsIn(protocol))
-            to.Write(result.Unlinked);
+        to.Write(result.Unlinked);
     }
 
     protected override IndexFigures Read(BinaryReader from) => new(
         from.ReadInt64(), from.ReadInt64(), from.ReadInt64(), from.ReadInt64(), from.ReadDouble(), from.ReadInt64(),
-        ReadOptional(from), ReadOptional(from), from.ReadInt64(),
-        from.BaseStream.Position < from.BaseStream.Length ? from.ReadInt64() : 0);
+        ReadOptional(from), ReadOptional(from), from.ReadInt64(), from.ReadInt64());
 
     private static long Count(DocumentIndex documents, Func<string, bool>? isVisible, Budget budget) =>
         isVisible is null ? documents.Count : documents.Select(CountAll, isVisible, budget).Total;

@@ -60,12 +60,6 @@ internal static class Stemmer
         return null;
     }
 
-    /// <summary>The protocol of the first release that can read an index in a language.</summary>
-    public static byte SinceProtocol(string language) =>
-        language is "arabic" or Chinese.Name or "greek" or "hindi" or "indonesian"
-            ? ProtocolVersion.PeerHealth
-            : byte.MinValue;
-
     /// <summary>A word that is too long or not UTF-8 is its own stem.</summary>
     public static string Stem(string language, string word) =>
         word.Length <= MaxWordBytes && Utf8Text.Decode(word) is { } characters

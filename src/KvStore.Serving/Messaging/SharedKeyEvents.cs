@@ -71,9 +71,7 @@ public sealed class SharedKeyEvents : ISharedState
         if (Committed is var (entry, named) && (entry.Origin, entry.First) == (mutations.Origin, mutations.First))
         {
             Committed = null;
-            var isShared = Wanted != KeyspaceEventClasses.None
-                && Fits(entry.Records.Length + named.Sum(static e => (long)e.Key.Length + EventBytes));
-            return isShared ? new NamedMutations(mutations, named) : mutations;
+            return Wanted != KeyspaceEventClasses.None ? new NamedMutations(mutations, named) : mutations;
         }
         if (Wanted == KeyspaceEventClasses.None)
             return mutations;
@@ -81,10 +79,8 @@ public sealed class SharedKeyEvents : ISharedState
             Restart();
         if (mutations.Origin != _completeAfter.Origin)
             return mutations;
-        var before = _queuedBytes;
         var events = Take(mutations.Last);
-        var fits = Fits(mutations.Records.Length + before - _queuedBytes);
-        return fits && mutations.First > _completeAfter.Number ? new NamedMutations(mutations, events) : mutations;
+        return mutations.First > _completeAfter.Number ? new NamedMutations(mutations, events) : mutations;
     }
 
     /// <inheritdoc/>
@@ -121,9 +117,6 @@ public sealed class SharedKeyEvents : ISharedState
         if (_queuedBytes > MaxQueuedBytes)
             Restart();
     }
-
-    private bool Fits(long sizeBytes) => sizeBytes <= _replica.Administration.Settings.LongestMessageBytes
-        || _replica.Upgrades.Has(Capability.LargeMessages);
 
     // A command's events are not in the order of its mutations, so the whole queue is searched.
     private List<NamedEvent> Take(long lastNumber)

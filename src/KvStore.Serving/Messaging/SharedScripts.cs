@@ -31,9 +31,6 @@ public sealed class SharedScripts : IScripts, ISharedState
         links.Add(this);
     }
 
-    /// <summary>Whether all peers know <see cref="SharedKind.KeptScript"/>.</summary>
-    public Func<bool> SharesKept { get; init; } = static () => true;
-
     /// <inheritdoc/>
     public int Count => _cache.Count;
 
@@ -118,7 +115,7 @@ public sealed class SharedScripts : IScripts, ISharedState
         if (kind == SharedKind.ScriptFlush)
             return new(kind, name, _flushStamp);
         return _cache.Find(name) is { } script
-            ? new(script.IsKept && SharesKept() ? SharedKind.KeptScript : kind, name, script.Stamp, script.Text)
+            ? new(script.IsKept ? SharedKind.KeptScript : kind, name, script.Stamp, script.Text)
             : null;
     }
 

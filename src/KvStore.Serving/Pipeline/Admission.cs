@@ -64,10 +64,7 @@ internal sealed class Admission(
         var (session, checks) = (context.Session, spec.Checks);
         if (!spec.Accepts(context.Count))
             return Checks.Arity;
-        // The spec of a newer command has this flag for the sake of its SinceProtocol.
-        if (checks.Has(Checks.Permission) && spec.SinceProtocol <= views.Replica.Upgrades.Active)
-            checks &= ~Checks.Permission;
-        if (!session.User.MayDoAll || authorization.IsTooEarlyFor(session))
+        if (!session.User.MayDoAll)
             checks |= Checks.Permission;
         if (session.IsListener)
             checks |= Checks.Listener;

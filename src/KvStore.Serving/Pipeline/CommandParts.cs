@@ -170,10 +170,10 @@ public sealed class CommandParts
 
     internal CommandViews Views { get; }
 
-    /// <summary>The bounds on requests, which rise with the protocol. Those on keys and replies never change.</summary>
+    /// <summary>The bounds on requests.</summary>
     public RequestLimits Limits { get => Host.Limits; set => Host.Limits = value; }
 
-    /// <summary>The bounds before that, which remain for memory that clients do not take turns for.</summary>
+    /// <summary>The lower bounds for memory that clients do not take turns for.</summary>
     internal RequestLimits InitialLimits { get; }
 
     internal SettingTable Settings { get; }

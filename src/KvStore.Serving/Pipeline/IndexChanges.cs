@@ -40,14 +40,8 @@ internal static class IndexChanges
     }
 
     /// <summary>Whether a flush has the option with which tools replace only the keys.</summary>
-    public static bool KeepsIndexes(ref readonly CommandContext context)
-    {
-        if (context.Count != 2 || !context.Is(1, "KEEPINDEXES"u8))
-            return false;
-        if (context.Replica.Definitions.Current.HasIndexes)
-            return true;
-        return Capability.Indexes.IsIn(context.Facts.Protocol);
-    }
+    public static bool KeepsIndexes(ref readonly CommandContext context) =>
+        context.Count == 2 && context.Is(1, "KEEPINDEXES"u8);
 
     /// <summary>
     /// Drops all indexes if the command, which has succeeded, is such a flush. The client's node does so, because only
@@ -64,7 +58,7 @@ internal static class IndexChanges
     {
         if (context.IsNested || context.Session.Remote is null)
             return true;
-        if (context.Replica is not { Scope.IsDrafting: true, Quorum.Sequencer.CarriesDefinitions: true })
+        if (!context.Replica.Scope.IsDrafting)
             return false;
         return !context.IsPart || context.Replica.Groups.Map.Groups.Count == 1;
     }

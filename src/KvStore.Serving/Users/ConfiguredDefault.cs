@@ -38,7 +38,7 @@ internal sealed class ConfiguredDefault(Definitions store, UserSource? source)
     public void Record()
     {
         _changesAtStart ??= Changes;
-        if (Changes > 0 && store.HasNotes && NotesOfSource() is [_, ..] notes)
+        if (Changes > 0 && NotesOfSource() is [_, ..] notes)
             store.PutUsers([], notes);
     }
 

@@ -75,11 +75,7 @@ public sealed partial class UserAccounts
     {
         if (rules.IsOpen && ProtectedDefault is not null)
             return "ERR the default user must need a login while other machines can connect (kv.protected-mode)";
-        if (_store.HasNotes)
-            return _store.PutUsers([(User.Default, rules.ToString())], _default.NotesOfChange());
-        return IsConfigured(User.Default)
-            ? $"{SetInConfiguration(User.Default)} until protocol {Capability.UserSources.Since} is active"
-            : _store.PutUsers((User.Default, rules.ToString()));
+        return _store.PutUsers([(User.Default, rules.ToString())], _default.NotesOfChange());
     }
 
     private void ChooseDefault()

@@ -91,8 +91,6 @@ public sealed class UsersFileHistory(Definitions store, string? replica)
     {
         ArgumentNullException.ThrowIfNull(file);
         HasRecorded = true;
-        if (!store.HasNotes)
-            return store.PutUsers(changes);
         var number = isWhole ? (Latest ?? 0) + 1 : 0;
         var names = isWhole ? file.Names : file.Names.Union(Names, StringComparer.Ordinal);
         return store.PutUsers(

@@ -9,7 +9,7 @@ namespace KvStore.Serving.Views;
 
 /// <summary>
 /// The databases of a replica, and which of them a client may use. The count of the client's own node applies, wherever
-/// its commands run. The databases after the first 16 also need protocol 18.
+/// its commands run.
 /// </summary>
 /// <param name="replica">The replica.</param>
 /// <param name="configured">The node's <c>kv.databases</c>.</param>
@@ -19,10 +19,9 @@ public sealed class DatabaseViews(Replica replica, int configured)
 
     // Each is made when it is first used.
     private IKeyspace?[] _views = new IKeyspace?[StorageKey.FirstDatabases];
-    private int _count = configured;
 
     /// <summary>How many databases the commands of this node's clients may name.</summary>
-    public int Usable => replica.Upgrades.Has(Capability.ManyDatabases) ? _count : StorageKey.FirstDatabases;
+    public int Usable { get; private set; } = configured;
 
     /// <summary>The view of a database, whose number is below <see cref="StorageKey.MaxDatabases"/>.</summary>
     public IKeyspace this[int database] =>
@@ -34,27 +33,15 @@ public sealed class DatabaseViews(Replica replica, int configured)
     /// Raises the count to include every database with keys, and returns it. So a smaller setting hides nothing from
     /// clients or from an export.
     /// </summary>
-    public int Recount() => _count = Math.Max(_count, InCluster().LastOrDefault().Database + 1);
+    public int Recount() => Usable = Math.Max(Usable, InCluster().LastOrDefault().Database + 1);
 
     /// <summary>Why a command may not name a database; null if it may.</summary>
     public string? RefusalOf(ClientSession session, long database) =>
-        database >= 0 && database < (session.Remote?.Databases ?? Usable) ? null
-        : database >= 0 && database < _count ? RefusalByProtocol((int)database) ?? OutOfRange
-        : OutOfRange;
+        database >= 0 && database < (session.Remote?.Databases ?? Usable) ? null : OutOfRange;
 
-    /// <summary>
-    /// Why a connection's own SELECT fails; null if it does not. It never fails for the protocol: many clients send it
-    /// once and ignore its reply, and would then write to database 0. Their next commands are refused instead.
-    /// </summary>
+    /// <summary>Why a connection's own SELECT fails; null if it does not.</summary>
     public string? RefusalOfSelect(int database) =>
-        database >= 0 && (database < _count || database < Recount()) ? null : OutOfRange;
-
-    /// <summary>Why the cluster cannot store the keys of a database yet; null if it can.</summary>
-    public string? RefusalByProtocol(int database) =>
-        database < StorageKey.FirstDatabases || replica.Upgrades.Has(Capability.ManyDatabases)
-            ? null
-            : $"ERR database {database} needs protocol {Capability.ManyDatabases.Since}, but the cluster uses "
-                + $"{replica.Upgrades.Active}; upgrade all nodes, and lift protocol-limit";
+        database >= 0 && (database < Usable || database < Recount()) ? null : OutOfRange;
 
     /// <summary>The databases with keys, in ascending order. Other groups count as they last reported.</summary>
     public IEnumerable<DatabaseCounts> InCluster() => !replica.Groups.IsRouting

@@ -90,7 +90,6 @@ internal abstract class SketchModule<THeader>(byte kind, string typeName, string
             Syntax = syntax,
             Summary = summary,
             Complexity = complexity,
-            SinceProtocol = ProtocolVersion.OneRedis,
             MemberOverheadBytes = argumentBytes,
             HeaderBytes = MaxHeaderBytes + SketchMembers.BlockBytes,
             MovableKeys = name == "merge" ? static arguments => KeyPositions.Counted(arguments, 2) : null,

@@ -48,7 +48,6 @@ internal static class CuckooTable
             Syntax = syntax,
             Summary = summary,
             Complexity = complexity,
-            SinceProtocol = ProtocolVersion.OneRedis,
             MemberOverheadBytes = CuckooMembers.BlockNameBytes + CuckooMembers.MaxBlockBytes,
             HeaderBytes = CuckooMembers.Header.Length + CuckooHeader.Bytes,
         };

@@ -32,14 +32,8 @@ public sealed class BackupFixtureTests : IDisposable
 
     // This pins the hash function and the positions of the bits.
     [Fact]
-    public async Task Bloom_filters_wait_for_protocol_17_and_have_the_items_of_the_build_that_wrote_them()
+    public async Task Bloom_filters_have_the_items_of_the_build_that_wrote_them()
     {
-        _node.Replica.Upgrades.Limit = ProtocolVersion.Oldest;
-        await _kv.RunAsync(["restore", PathOf(8), "--at", _node.Port]);
-        _kv.Error.ShouldContain("nothing was changed: the backup has values of modules");
-        _node.Replica.Persistence.Restore(
-            new ProtocolItem(ProtocolVersion.Newest, _node.Replica.Upgrades.Own.Cluster, ProtocolVersion.Newest));
-
         (await RunAsync("restore", PathOf(8))).ShouldBe("2 keys restored");
 
         foreach (var key in (string[])["grown", "precise"])
@@ -50,32 +44,17 @@ public sealed class BackupFixtureTests : IDisposable
         (await AskAsync("PEXPIRETIME", "precise")).ShouldEndWith("9000000000000");
     }
 
-    [Theory]
-    [InlineData(ProtocolVersion.LastingFaults, 4)]
-    [InlineData(ProtocolVersion.PeerHealth, 8)]
-    public async Task Active_times_are_restored_under_protocol_17_and_give_a_backup_format_8(byte protocol, byte format)
+    [Fact]
+    public async Task Active_times_of_consumers_are_restored()
     {
-        _node.Replica.Upgrades.Limit = protocol;
-        _node.Replica.Persistence.Restore(new ProtocolItem(protocol, _node.Replica.Upgrades.Own.Cluster, protocol));
-        var folder = Directory.CreateTempSubdirectory();
-
         await RunAsync("restore", PathOf(8, "-consumers"));
-        await RunAsync("backup", folder.FullName);
-        var file = await File.ReadAllBytesAsync(folder.GetFiles().Single().FullName);
-        folder.Delete(recursive: true);
 
-        file[BackupFormat.Magic.Length].ShouldBe(format);
-        (await AskAsync("XINFO", "CONSUMERS", "s", "g")).EndsWith("-1", StringComparison.Ordinal).ShouldBe(format == 8);
+        (await AskAsync("XINFO", "CONSUMERS", "s", "g")).ShouldEndWith("-1");
     }
 
     [Fact]
-    public async Task Databases_above_15_wait_for_protocol_18_and_are_backed_up_and_exported_under_any_setting()
+    public async Task Databases_above_15_are_backed_up_and_exported_under_any_setting()
     {
-        _node.Replica.Upgrades.Limit = ProtocolVersion.Oldest;
-        await _kv.RunAsync(["restore", PathOf(9), "--at", _node.Port]);
-        _kv.Error.ShouldContain("nothing was changed: the backup has databases above 15");
-        _node.Replica.Persistence.Restore(
-            new ProtocolItem(ProtocolVersion.Newest, _node.Replica.Upgrades.Own.Cluster, ProtocolVersion.Newest));
         var folder = Directory.CreateTempSubdirectory();
 
         (await RunAsync("restore", PathOf(9))).ShouldBe("4 keys restored");
@@ -83,7 +62,7 @@ public sealed class BackupFixtureTests : IDisposable
 
         var file = await File.ReadAllBytesAsync(folder.GetFiles().Single().FullName);
         folder.Delete(recursive: true);
-        file[BackupFormat.Magic.Length].ShouldBe((byte)9);
+        file[BackupFormat.Magic.Length].ShouldBe((byte)BackupFormat.Version);
         var export = await RunAsync("export");
         export.ShouldContain("""{"db":16,"key":"text","type":"string","value":"sixteen"}""");
         export.ShouldContain("""{"db":1023,"key":"hash","type":"hash","value":[["f","v",9000000000000]]}""");
@@ -91,14 +70,9 @@ public sealed class BackupFixtureTests : IDisposable
     }
 
     [Fact]
-    public async Task Exact_numbers_wait_for_protocol_19_and_are_backed_up_and_exported_with_all_their_digits()
+    public async Task Exact_numbers_are_backed_up_and_exported_with_all_their_digits()
     {
         const string document = """{"Share":33.333333333333333333333333333}""";
-        _node.Replica.Upgrades.Limit = ProtocolVersion.OneRedis;
-        await _kv.RunAsync(["restore", PathOf(10), "--at", _node.Port]);
-        _kv.Error.ShouldContain("nothing was changed: the backup has exact numbers");
-        _node.Replica.Persistence.Restore(
-            new ProtocolItem(ProtocolVersion.Newest, _node.Replica.Upgrades.Own.Cluster, ProtocolVersion.Newest));
         var folder = Directory.CreateTempSubdirectory();
 
         await RunAsync("restore", PathOf(10));
@@ -161,7 +135,7 @@ public sealed class BackupFixtureTests : IDisposable
     public async Task A_backup_cannot_have_other_commands_run_in_place_of_an_index()
     {
         var (path, file) = (Path.GetTempFileName(), new ArrayBufferWriter<byte>());
-        var encoder = new BackupEncoder(file, createdAtMs: 0, BackupFormat.IndexesVersion);
+        var encoder = new BackupEncoder(file, createdAtMs: 0);
         encoder.AddIndex(Encoding.Latin1.GetBytes(StoredCommands.Encode("SET", "k", "v")));
         encoder.Complete();
         await File.WriteAllBytesAsync(path, file.WrittenMemory);

@@ -25,8 +25,6 @@ public sealed class DeletionRestoreTests : IDisposable
     public async Task Deletions_spare_the_backups_members_and_with_newer_also_later_writes(
         string mode, string applied, string left)
     {
-        _node.Replica.Persistence.Restore(
-            new ProtocolItem(ProtocolVersion.Newest, _node.Replica.Upgrades.Own.Cluster, ProtocolVersion.Newest));
         var data = _node.Replica.Data;
         string[] names = ["gone", "rewritten", "h.old", "h.new", "h.later", "s.gone", "s.kept"];
         var createdAtMs = new BackupDecoder(await File.ReadAllBytesAsync(Fixture)).CreatedAtMs;
@@ -41,19 +39,6 @@ public sealed class DeletionRestoreTests : IDisposable
 
         _kv.Output.ShouldContain($"{applied} deletions applied");
         string.Join(' ', names.Where(name => data.Live.TryGet(NameOf(name), out _))).ShouldBe(left);
-    }
-
-    [Fact]
-    public async Task Deletions_are_refused_before_any_change_until_the_upgrade_is_complete()
-    {
-        _node.Replica.Upgrades.Limit = ProtocolVersion.Oldest;
-        _node.Replica.Writes.Set("gone"u8, "v"u8);
-
-        (await _kv.RunAsync("restore", Fixture, "--replace", "--at", _node.Port)).ShouldBe(ExitCode.ErrorReply);
-
-        _kv.Error.ShouldStartWith("kv: nothing was changed: the backup has deletions");
-        (await _kv.RunAsync(_node.Port, "KVDATA", "IMPORT", "gone", "DELETED")).ShouldBe(ExitCode.ErrorReply);
-        _node.Replica.Data.Live.TryGet("gone"u8, out _).ShouldBeTrue();
     }
 
     [Fact]

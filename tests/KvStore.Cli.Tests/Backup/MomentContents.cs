@@ -15,7 +15,7 @@ internal sealed class MomentContents : IEntryVisitor
     public static string[] Of(Replica replica)
     {
         var contents = new MomentContents();
-        for (var walk = new BackupWalk(replica.Data, contents, BackupFormat.Version); !walk.IsOver;)
+        for (var walk = new BackupWalk(replica.Data, contents); !walk.IsOver;)
             walk.Step();
         var definitions = replica.Definitions.Current;
         return contents.With(definitions.Libraries.Select(l => l.Code).Concat(definitions.Indexes.Select(i => i.Text)));

@@ -25,7 +25,6 @@ public sealed class MomentPropertyTests : IDisposable
         var random = new Random((TestSeed.Value * 2) + run);
         var (model, flushes) = (new Dictionary<long, string[]>(), new List<long>());
         _store.Serve();
-        _store.Upgrade();
         // A durable replica founds its database only once its clock reservation is synced.
         Log();
         Log();

@@ -13,8 +13,6 @@ public sealed class PurgeTests
     public async Task Only_a_node_that_is_expected_back_fails_a_purge(ReplicaState state, int exitCode, string error)
     {
         using var node = new FakeNode("node-1", new(7));
-        node.Replica.Persistence.Restore(
-            new ProtocolItem(ProtocolVersion.Newest, node.Replica.Upgrades.Own.Cluster, ProtocolVersion.Newest));
         node.Replicas = [new("node-2", new(0xa1), new(9), state, Lag: 0, Synced: 0, AwayMs: 0)];
         var kv = new KvRun();
 

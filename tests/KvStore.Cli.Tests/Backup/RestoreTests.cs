@@ -23,9 +23,6 @@ public sealed class RestoreTests : IDisposable
 
     private readonly KvRun _kv = new();
 
-    public RestoreTests() => _node.Replica.Persistence.Restore(
-        new ProtocolItem(ProtocolVersion.Newest, _node.Replica.Upgrades.Own.Cluster, ProtocolVersion.Newest));
-
     public void Dispose()
     {
         _node.Dispose();

@@ -36,8 +36,6 @@ public sealed class UndoPlanTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _node.Replica.Persistence.Restore(
-            new ProtocolItem(ProtocolVersion.Newest, _node.Replica.Upgrades.Own.Cluster, ProtocolVersion.Newest));
         var line = CommandLine.Parse(["--timeout", "300", _node.Gateway]);
         _connection = await NodeConnection.OpenAsync(line);
         _cluster = new(line, new Terminal(Stream.Null, Stream.Null, Stream.Null), _connection);

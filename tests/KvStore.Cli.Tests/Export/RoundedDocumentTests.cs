@@ -30,7 +30,6 @@ public sealed class RoundedDocumentTests
 
     private static Task<SourceNode> StoreAsync(StoreServer server, string document)
     {
-        server.ActivateNewestProtocol();
         server.Call("JSON.SET", "k", "$", document);
         return SourceNode.OpenAsync(Endpoint.Take([$"127.0.0.1:{server.Port}"], out _), TimeSpan.FromMinutes(1));
     }

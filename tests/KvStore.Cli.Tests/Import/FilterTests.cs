@@ -7,8 +7,6 @@ public sealed class FilterTests : IDisposable
 
     public FilterTests()
     {
-        _source.ActivateNewestProtocol();
-        _target.ActivateNewestProtocol();
         _source.Call("BF.INSERT", "k", "CAPACITY", "1", "ITEMS", "a", "b");
         _source.Call("PEXPIREAT", "k", "99999999999999");
     }

@@ -14,8 +14,6 @@ public sealed class PublishedKeyTests : IDisposable
     private readonly StoreServer _server = new();
     private int _seen;
 
-    public PublishedKeyTests() => _server.ActivateNewestProtocol();
-
     public void Dispose() => _server.Dispose();
 
     [Fact]
@@ -25,7 +23,6 @@ public sealed class PublishedKeyTests : IDisposable
         var member = new string('m', 1_000);
         var members = string.Join(',', Enumerable.Range(0, 1_200).Select(i => $"\"{member}{i}\""));
         using var server = new StoreServer(maxValueBytes: 8 * 1024 * 1024);
-        server.ActivateNewestProtocol();
         server.Call("SET", "{tenant}:a", "old");
         server.Call("ACL", "SETUSER", "default", "resetkeys", "~{tenant}:*", "-@admin");
 

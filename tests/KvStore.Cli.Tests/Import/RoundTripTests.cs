@@ -30,7 +30,6 @@ public sealed class RoundTripTests : IDisposable
     public async Task An_import_fills_the_databases_that_the_node_has_and_names_the_others()
     {
         using var server = new StoreServer(databases: 64);
-        server.ActivateNewestProtocol();
         var lines = ((int[])[63, 64, 16]).Select(static n => $$"""{"db":{{n}},"key":"k","value":"{{n}}"}""").ToList();
 
         (await server.ImportAsync(string.Join('\n', lines))).ShouldBe(1);

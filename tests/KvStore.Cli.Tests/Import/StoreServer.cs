@@ -48,9 +48,6 @@ internal sealed class StoreServer : IDisposable
     /// <summary>Serves one more connection at a time. All of them share a session.</summary>
     public void AllowAnotherConnection() => _ = ServeAsync();
 
-    public void ActivateNewestProtocol() => _store.Replica.Persistence.Restore(
-        new ProtocolItem(ProtocolVersion.Newest, _store.Replica.Upgrades.Own.Cluster, ProtocolVersion.Newest));
-
     /// <summary>Runs <c>kv</c> against this server.</summary>
     public Task<int> RunAsync(params string[] words) =>
         Kv.RunAsync([.. words, "--at", $"127.0.0.1:{Port}"]);

@@ -29,7 +29,7 @@ public sealed class BackupWalkTests : IEntryVisitor, IDisposable
             _target.Send("FLUSHALL\n");
             _source.Send($"FLUSHALL\nHSET {{k}}h a 1 b 2 c 3 d 4\n{was}\n");
             var before = _source.Resp("GET", "k");
-            var walk = new BackupWalk(_source.Replica.Data, this, BackupFormat.Version, range);
+            var walk = new BackupWalk(_source.Replica.Data, this, range);
             for (steps = 0; !walk.IsOver; steps++)
             {
                 _source.Send(steps == changeAt ? change + "\n" : "");
@@ -91,7 +91,7 @@ public sealed class BackupWalkTests : IEntryVisitor, IDisposable
 
     private string SuspendWithinString()
     {
-        var walk = new BackupWalk(_source.Replica.Data, this, BackupFormat.Version);
+        var walk = new BackupWalk(_source.Replica.Data, this);
         while (!walk.HasParts)
             walk.Step();
         return $"{walk.Suspend(_source.Replica.Copies)}";

@@ -74,7 +74,6 @@ public sealed class ConflictTests
     public void A_user_sees_only_the_conflicts_in_its_databases(string rule, string count)
     {
         Lose("k", 1);
-        _store.Upgrade();
         _store.Send($"ACL SETUSER default {rule}\n").ShouldBe("OK\n");
 
         _store.Resp("CONFLICTS").ShouldStartWith(count);

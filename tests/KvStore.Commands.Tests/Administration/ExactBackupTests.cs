@@ -55,7 +55,6 @@ public sealed class ExactBackupTests : IDisposable
     [InlineData("MULTI\nFLUSHDB\nEXEC")]
     public void A_flush_of_one_database_during_the_walk_removes_only_its_keys_from_the_copy(string flush)
     {
-        _store.Upgrade();
         SendForEach("SELECT 1\nSET k# kept\nSELECT 0\nSET k# flushed");
         var copy = new TestCopy(_store.Replica);
         copy.Read(bytes: 600);

@@ -17,7 +17,6 @@ public sealed class PublishTests : IDisposable
 
     public PublishTests()
     {
-        _store.Upgrade();
         _store.ServerInfo.Data.Target = _store.Replica;
     }
 

@@ -36,7 +36,7 @@ internal sealed class TestCopy(Replica replica)
         using var replay = new CopyReplay(copied, hashSeed: 3);
         foreach (var range in _entries.Concat(_changes).SelectMany(Split).GroupBy(r => r.Range, r => r.Bytes))
             replay.Steps(CopyCut.Decode(_page.Cut!.Encode()), range.Key, range).Sum().ShouldBePositive();
-        for (var walk = new BackupWalk(replica.Data, live, BackupFormat.Version); !walk.IsOver;)
+        for (var walk = new BackupWalk(replica.Data, live); !walk.IsOver;)
             walk.Step();
         copied.Entries.Except(live.Entries).ShouldBeEmpty();
         live.Entries.Except(copied.Entries).ShouldBeEmpty();

@@ -6,8 +6,6 @@ namespace KvStore.Commands.Tests.Bloom;
 /// <summary>One store whose protocol has Bloom filters.</summary>
 public abstract class BloomSpec : IDisposable
 {
-    protected BloomSpec() => Store.Upgrade();
-
     private protected TestStore Store { get; } = new();
 
     public void Dispose()

@@ -56,18 +56,6 @@ public sealed class BloomStorageTests : BloomSpec
     }
 
     [Fact]
-    public void A_node_that_is_about_to_activate_protocol_17_asks_for_a_retry()
-    {
-        using var fresh = new TestStore(settings: new() { ProtocolLimit = 16 });
-        fresh.Serve();
-        fresh.Resp("BF.ADD", "k", "a").ShouldContain("protocol 17");
-
-        fresh.Replica.Upgrades.Limit = 0;
-
-        fresh.Resp("BF.ADD", "k", "a").ShouldStartWith("-LOADING");
-    }
-
-    [Fact]
     public void A_damaged_dump_is_refused_or_gives_a_working_filter()
     {
         Ask("BF.INSERT k CAPACITY 1 ITEMS a");
@@ -95,17 +83,6 @@ public sealed class BloomStorageTests : BloomSpec
 
         Ask($"KVDATA EXPORT 0 {kind} 4").ShouldContain("needs backup format 8");
         Ask($"KVDATA EXPORT 0 {kind} 8").ShouldContain(HeaderName, Case.Sensitive);
-    }
-
-    [Fact]
-    public void No_filter_is_stored_before_protocol_17()
-    {
-        Ask("BF.ADD k a");
-        using var old = new TestStore(settings: new() { ProtocolLimit = 16 });
-
-        old.Resp("BF.ADD", "k", "a").ShouldContain("protocol 17");
-        old.Resp("RESTORE", "k", "0", Dump()).ShouldContain("protocol 17");
-        old.Resp("KVDATA", "IMPORT", HeaderName, "x", "0").ShouldContain("protocol 17");
     }
 
     private string Dump() => Store.Resp("DUMP", "k").Split("\r\n", 2)[1][..^2];

@@ -182,7 +182,6 @@ public sealed class ImportedFilterTests : BloomSpec
     {
         var chunk = new string('a', FilterMembers.MaxChangedBytes + 1);
         using var store = new TestStore(new RequestLimits { MaxValueBytes = chunk.Length });
-        store.Upgrade();
         var header = RedisHeader.Create(new BloomOptions(new()) { Capacity = 30_000_000 });
         store.Resp("BF.LOADCHUNK", "k", "1", Encoding.Latin1.GetString(header)).ShouldBe("+OK\r\n");
 
@@ -255,17 +254,6 @@ public sealed class ImportedFilterTests : BloomSpec
 
         void Import(string block, string value) => new CollectionsView(Store.Replica.Data, 0, KeyType.Module)
             .Set("k"u8, Encoding.Latin1.GetBytes($"\u0002{block}"), Encoding.Latin1.GetBytes(value));
-    }
-
-    [Fact]
-    public void No_filter_of_Redis_is_stored_before_protocol_18()
-    {
-        Load(RedisChunks);
-        using var old = new TestStore(settings: new() { ProtocolLimit = 17 });
-        old.Serve();
-
-        old.Resp("RESTORE", "k", "0", Dump()).ShouldContain("protocol 18");
-        old.Resp("BF.LOADCHUNK", "k", "1", Bytes(Header)).ShouldContain("protocol 18");
     }
 
     [Fact]

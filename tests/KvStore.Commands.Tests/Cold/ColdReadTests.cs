@@ -19,7 +19,6 @@ public sealed class ColdReadTests : IDisposable
             Durable = true, ValuesInMemoryBytes = Resident * 1_200, ChunkedAboveBytes = 2_048, PatchedAboveBytes = 512,
         };
         _store = new(settings: settings);
-        _store.Upgrade();
         Ask($"SET s {Long}; SET t {Long}; HSET h f {Long} g {Long} short 1; JSON.SET j $ {{\"a\":\"{Long}\",\"n\":1}}");
         Ask($"SETRANGE c 0 {Long}{Long}{Long}; SETRANGE c 3072 {Long}{Long}x");
         Fill("filler", 2 * Resident);

@@ -101,7 +101,6 @@ public sealed class PatchedDocumentTests
     private static TestStore Source(IEnumerable<string[]> rounds)
     {
         var source = new TestStore(settings: Settings with { ValuesInMemoryBytes = 10 * DataBytes });
-        source.Upgrade();
         foreach (var command in Sets.Concat(rounds.SelectMany(static round => round)))
             source.Resp(command.Split(' ')).ShouldNotStartWith("-");
         return source;

@@ -22,7 +22,6 @@ public sealed class LibraryAccessTests : IDisposable
     public LibraryAccessTests()
     {
         _store = new(scripts: _lua.Create());
-        _store.Upgrade();
         _store.Resp("FUNCTION", "LOAD", Original);
     }
 

@@ -46,7 +46,6 @@ public sealed class PublishAccessTests : IDisposable
     public void Where_SELECT_is_hidden_only_a_restore_reaches_another_database(string renaming)
     {
         using var store = new TestStore(table: RenamedCommands.Apply(StoreCommands.Table, [renaming]));
-        store.Upgrade();
         store.ServerInfo.Data.Target = store.Replica;
 
         store.Resp("KVDATA", "PUBLISH", Name, "COMMANDS", Call.Stage("SET", "k", "v")).ShouldStartWith("-NOPERM");
@@ -83,7 +82,6 @@ public sealed class PublishAccessTests : IDisposable
 
     private static TestStore Open(TestStore store)
     {
-        store.Upgrade();
         store.ServerInfo.Data.Target = store.Replica;
         store.Send("SELECT 5\nSET k secret\n");
         return store;

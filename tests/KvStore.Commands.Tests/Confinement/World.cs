@@ -55,7 +55,6 @@ internal sealed class World : IChangeListener, ISearchHost, IDisposable
     {
         _user = user;
         _nodes = TestGroups.OfDefaultGroup(isForwarded ? ["n1", "n2"] : ["n1"], settings: null, _lua.Create);
-        _nodes.RunUntil(() => _nodes.Hosts.All(static h => h.Replica.Upgrades.Active == ProtocolVersion.Newest));
         _entry = _nodes[isForwarded ? "n2" : "n1"];
         _entry.Store.Parts.Search = new(_search = new(_entry.Store.Parts, this));
         _admin = new(_nodes, _entry);

@@ -39,7 +39,6 @@ public sealed class ReportedLevelTests : IDisposable
 
     public ReportedLevelTests()
     {
-        _store.Upgrade();
         _store.Serve();
     }
 
@@ -110,13 +109,10 @@ public sealed class ReportedLevelTests : IDisposable
     }
 
     [Fact]
-    public void A_node_of_the_previous_release_never_gets_the_new_rule()
+    public void A_forwarded_user_has_no_level()
     {
-        var older = new ReplicaSettings { NewestProtocol = ProtocolVersion.OneRedis };
-        using var groups = TestGroups.OfDefaultGroup(older, "n1");
         var configured = new User("u", RuleBuilder.Read(StoreCommands.Table, "on consistency=default ~a", []));
 
-        groups.Connect("n1").Lines("ACL SETUSER u consistency=default").ShouldContain("needs protocol 19");
         Encoding.Latin1.GetString(configured.Forwarded.Permissions).ShouldBe("on ~a resetchannels -@all");
     }
 

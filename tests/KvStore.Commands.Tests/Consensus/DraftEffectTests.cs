@@ -93,25 +93,6 @@ public sealed class DraftEffectTests : RoundSpec
         writer.Lines("GET n").ShouldBe("1");
     }
 
-    [Fact]
-    public void Before_protocol_17_the_leader_applies_the_definitions_at_its_commit()
-    {
-        using var nodes = TestGroups.OfDefaultGroup(settings: new() { ProtocolLimit = 16 }, "n1", "n2");
-        nodes.Run(2_000);
-        nodes["n1"].Turn(() => nodes["n1"].Replica.Definitions.PutIndexes(("index", "text")));
-        var writer = nodes.Connect("n2");
-        writer.Lines("CONSISTENCY linearizable", "SET k v");
-        nodes.Net.Loses = static (_, _, message) => message is Accept;
-
-        writer.Begin("MULTI", "FLUSHALL", "EXEC");
-        nodes.RunUntil(() => nodes["n1"].Replica.Quorum.Sequencer.HasTail);
-        nodes.Hosts.ShouldAllBe(static host => host.Replica.Definitions.Current.HasIndexes);
-        nodes.Net.Loses = static (_, _, _) => false;
-
-        writer.AwaitLines().ShouldBe("OK QUEUED OK");
-        nodes.Hosts.ShouldAllBe(static host => !host.Replica.Definitions.Current.HasIndexes);
-    }
-
     private TestClient Propose<TLost>(string commands)
     {
         var client = Connect("n1");

@@ -20,7 +20,7 @@ public sealed class LargeEntryTests : RoundSpec
         var counts = new List<int>();
         Nodes.Net.Loses = (_, _, message) =>
         {
-            if ((message as Mutations ?? (message as Accept)?.Entry ?? (message as TailPart)?.Part.Part) is { } entry)
+            if ((message as Mutations ?? (message as Accept)?.Entry ?? (message as TailEntry)?.Entry) is { } entry)
                 counts.Add(entry.Records.Length / 10_000);
             return message is BackfillRequest;
         };
@@ -38,9 +38,9 @@ public sealed class LargeEntryTests : RoundSpec
         var counts = new List<int>();
         Nodes.Net.Loses = (_, _, message) =>
         {
-            if (message is not TailPart answer)
+            if (message is not TailEntry answer)
                 return message is Accept { Entry: not null };
-            counts.Add(answer.Part.Part.Records.Length / 10_000);
+            counts.Add(answer.Entry.Records.Length / 10_000);
             return counts.Count <= 2;
         };
 
@@ -53,11 +53,11 @@ public sealed class LargeEntryTests : RoundSpec
     public void A_fetch_waits_for_as_long_as_its_entry_is_in_transfer()
     {
         var (leader, voter) = (Nodes["n1"].Replica, Nodes["n2"].Replica);
-        TailPart? slow = null;
+        TailEntry? slow = null;
         Nodes.Net.Loses = (_, to, message) =>
         {
-            slow ??= to == voter.Incarnation ? message as TailPart : null;
-            return message is TailPart or Accept { Entry: not null } || (message is Accept && slow is not null);
+            slow ??= to == voter.Incarnation ? message as TailEntry : null;
+            return message is TailEntry or Accept { Entry: not null } || (message is Accept && slow is not null);
         };
         Client.Begin(FourCopies);
         Nodes.RunUntil(() => slow is not null);

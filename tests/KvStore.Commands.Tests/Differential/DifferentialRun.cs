@@ -22,7 +22,6 @@ internal sealed class DifferentialRun(
     {
         var family = (CommandGenerator)Activator.CreateInstance(generator, _random)!;
         var keys = new KeyGenerator(_random);
-        _store.Upgrade();
         redis.Call("FLUSHALL");
         redis.Call("FUNCTION", "FLUSH");
         redis.Call("HELLO", protocol);

@@ -273,7 +273,6 @@ public sealed class MemoryAccountTests(MemoryAccountTests.Sample sample) : IClas
     {
         public Sample()
         {
-            Store.Upgrade();
             foreach (var i in Numbers)
             {
                 Store.Resp("HSET", "hash", $"{i}", Long);

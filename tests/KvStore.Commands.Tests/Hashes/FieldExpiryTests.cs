@@ -116,7 +116,7 @@ public sealed class FieldExpiryTests
         source.Send($"HSETEX h PXAT {1L << 41} FIELDS 1 f v\nHSETEX h PX 1 FIELDS 1 expired v\n");
         source.Replica.Advance(TestStore.StartMs + 1);
         var saved = new Saved();
-        for (var walk = new BackupWalk(source.Replica.Data, saved, BackupFormat.Version); !walk.IsOver;)
+        for (var walk = new BackupWalk(source.Replica.Data, saved); !walk.IsOver;)
             walk.Step();
 
         saved.ShouldBe([(Name, "v", 0L)]);

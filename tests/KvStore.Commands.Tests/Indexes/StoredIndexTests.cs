@@ -19,32 +19,12 @@ public sealed class StoredIndexTests
         DefinitionSet.Decode(stored).Libraries.ShouldBeEmpty();
     }
 
-    [Fact]
-    public void Even_a_deleted_index_needs_protocol_16_to_be_read()
-    {
-        var deleted = DefinitionSet.Empty.With(DefinitionKind.Index, nowMs: 0, ("i", ""));
-
-        deleted.HasIndexes.ShouldBeFalse();
-        new UsersUpdate(new(1), deleted).SinceProtocol.ShouldBe(ProtocolVersion.LastingFaults);
-    }
-
-    [Fact]
-    public void Nothing_about_indexes_is_accepted_before_protocol_16()
-    {
-        using var nodes = TestGroups.OfDefaultGroup(settings: new() { ProtocolLimit = 15 }, "n1");
-
-        nodes["n1"].Replica.Definitions.PutIndexes(("i", "text")).ShouldStartWith("ERR indexes need protocol 16");
-        nodes.Connect("n1").Lines("FLUSHALL KEEPINDEXES").ShouldBe("ERR syntax error");
-    }
-
     [Theory]
-    [InlineData(16, DefinitionSet.MaxUnsplitIndexes + 1, 1)]
-    [InlineData(16, 1, DefinitionSet.MaxIndexBytes)]
-    [InlineData(17, DefinitionSet.MaxIndexes + 1, 1)]
-    [InlineData(17, DefinitionSet.MaxTotalIndexBytes / DefinitionSet.MaxIndexBytes, DefinitionSet.MaxIndexBytes)]
-    public void Their_number_and_size_are_bounded(int protocol, int count, int bytes)
+    [InlineData(DefinitionSet.MaxIndexes + 1, 1)]
+    [InlineData(DefinitionSet.MaxTotalIndexBytes / DefinitionSet.MaxIndexBytes, DefinitionSet.MaxIndexBytes)]
+    public void Their_number_and_size_are_bounded(int count, int bytes)
     {
-        using var nodes = TestGroups.OfDefaultGroup(settings: new() { ProtocolLimit = protocol }, "n1");
+        using var nodes = TestGroups.OfDefaultGroup(settings: null, "n1");
         var (definitions, text) = (nodes["n1"].Replica.Definitions, new string('x', bytes));
 
         definitions.PutIndexes([.. Enumerable.Range(0, count).Select(i => ($"i{i}", text))])

@@ -14,8 +14,6 @@ public sealed class ExactNumberTests : IDisposable
 
     private readonly TestStore _store = new();
 
-    public ExactNumberTests() => _store.Upgrade();
-
     public void Dispose() => _store.Dispose();
 
     [Theory]
@@ -59,15 +57,12 @@ public sealed class ExactNumberTests : IDisposable
         _store.Resp(command.Split(' ')).ShouldBe(expected);
     }
 
-    [Theory]
-    [InlineData(ProtocolVersion.OneRedis, $"\"{Third}E-0\"", "33.333333333333336", "$-1")]
-    [InlineData(ProtocolVersion.SafeTogether, Third, Third, Third)]
-    public void Writes_dumps_and_backups_store_the_digits_as_a_number_from_protocol_19_on(
-        byte protocol, string written, string restored, string imported)
+    [Fact]
+    public void Writes_dumps_and_backups_store_the_digits_as_a_number()
     {
         _store.Resp("JSON.SET", "k", "$", Marked);
         var dump = _store.Resp("DUMP", "k").Split("\r\n", 2)[1][..^2];
-        using var target = new TestStore(settings: new() { ProtocolLimit = protocol });
+        using var target = new TestStore();
         target.Serve();
         target.ServerInfo.Data.Target = target.Replica;
 
@@ -75,9 +70,9 @@ public sealed class ExactNumberTests : IDisposable
         target.Resp("RESTORE", "restored", "0", dump);
         target.Resp("KVDATA", "IMPORT", StoredName, Third, "0");
 
-        target.Resp("JSON.GET", "written").ShouldEndWith($"\n{written}\r\n");
-        target.Resp("JSON.GET", "restored").ShouldEndWith($"\n{restored}\r\n");
-        target.Resp("JSON.GET", "k").ShouldEndWith($"{imported}\r\n");
+        target.Resp("JSON.GET", "written").ShouldEndWith($"\n{Third}\r\n");
+        target.Resp("JSON.GET", "restored").ShouldEndWith($"\n{Third}\r\n");
+        target.Resp("JSON.GET", "k").ShouldEndWith($"{Third}\r\n");
     }
 
     [Fact]

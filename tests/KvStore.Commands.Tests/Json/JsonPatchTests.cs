@@ -44,14 +44,12 @@ public sealed class JsonPatchTests
         nodes.Cluster.CheckIdentical();
     }
 
-    [Theory]
-    [InlineData(ProtocolVersion.AutomaticForgetting, 0)]
-    [InlineData(ProtocolVersion.LastingFaults, 1 << 30)]
-    public void Older_nodes_and_evicting_peers_get_whole_documents(byte protocol, long limit)
+    [Fact]
+    public void Evicting_peers_get_whole_documents()
     {
         var document = Document(new(1), 1_000);
-        var cache = Settings with { MemoryLimitBytes = limit, Eviction = EvictionPolicy.AllKeysLru };
-        using var nodes = Start(cache with { NewestProtocol = protocol }, "leader", document);
+        var cache = Settings with { MemoryLimitBytes = 1 << 30, Eviction = EvictionPolicy.AllKeysLru };
+        using var nodes = Start(cache, "leader", document);
         var sent = 0;
         nodes.Cluster.Published = message => sent += message.Records.Length;
 

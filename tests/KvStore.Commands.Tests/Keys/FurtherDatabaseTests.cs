@@ -94,44 +94,4 @@ public sealed class FurtherDatabaseTests
         other.Lines("SELECT 40", $"GET {key}", "CONFIG GET databases").ShouldBe("OK v databases 41");
         other.Lines("SELECT 41").ShouldEndWith(OutOfRange);
     }
-
-    [Theory]
-    [InlineData("SET k v")]
-    [InlineData("GET k")]
-    [InlineData("DBSIZE")]
-    [InlineData("MULTI")]
-    [InlineData("EVAL x 0")]
-    public void Before_protocol_18_one_can_be_selected_but_not_used(string command)
-    {
-        using var groups = Held();
-        var client = groups.Connect("g1-2");
-
-        client.Lines("SELECT 16", "PING").ShouldBe("OK PONG");
-
-        client.Lines(command).ShouldContain("database 16 needs protocol 18, but the cluster uses 17");
-    }
-
-    [Theory]
-    [InlineData("MOVE k 16")]
-    [InlineData("COPY k k DB 16")]
-    [InlineData("SWAPDB 0 16")]
-    [InlineData("KVSHARDS PIN 16 a")]
-    [InlineData("KVDATA IMPORT \"\\xff\\xd0\\x01\\x00k\" v 0")]
-    [InlineData("MULTI\nSELECT 16\nSET k w\nEXEC")]
-    public void Before_protocol_18_nothing_is_stored_in_one(string command)
-    {
-        using var groups = Held();
-        var client = groups.Connect("g1-2");
-        client.Lines("SET k v");
-
-        client.Lines(command).ShouldContain("ERR");
-
-        groups.Run(1_000);
-        groups.Hosts.SelectMany(static host => host.Replica.Data.UsedDatabases())
-            .ShouldAllBe(static used => used.Database == 0);
-        groups.Cluster.Map.Pins.IsEmpty.ShouldBeTrue();
-    }
-
-    private static TestGroups Held() => new(
-        isBalanced: false, settings: new() { ProtocolLimit = ProtocolVersion.PeerHealth }, databases: static _ => 64);
 }

@@ -18,8 +18,6 @@ public sealed class ModuleRoundTripTests : IDisposable
 
     private readonly TestStore _store = new();
 
-    public ModuleRoundTripTests() => _store.Upgrade();
-
     public static TheoryData<byte> Kinds =>
         [.. ModuleSample.All.Select(static sample => sample.Kind).Where(static kind => kind != OwnBloomKind)];
 

@@ -11,8 +11,6 @@ public sealed class ModuleStorageTests : IDisposable
 
     private readonly TestStore _store = new();
 
-    public ModuleStorageTests() => _store.Upgrade();
-
     public static TheoryData<byte> Kinds => ModuleSample.Kinds;
 
     public void Dispose()
@@ -123,21 +121,11 @@ public sealed class ModuleStorageTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public void Nothing_of_it_is_stored_or_backed_up_for_a_build_that_lacks_it(byte kind)
+    public void It_is_not_backed_up_in_a_format_that_lacks_it(byte kind)
     {
-        var (sample, module) = (ModuleSample.Of(kind), StoreCommands.Table.Types.ModuleOf(kind)!);
-        using var old = new TestStore(settings: new() { ProtocolLimit = module.SinceProtocol - 1 });
-        var needed = $"protocol {module.SinceProtocol}";
-        Ask(sample.Fill("k", 1));
+        Ask(ModuleSample.Of(kind).Fill("k", 1));
 
-        old.Send(sample.Fill("k", 0)[0] + "\n").ShouldContain(needed);
-        old.Resp("RESTORE", "k", "0", Dump("k")).ShouldContain(needed);
-        old.Resp("KVDATA", "IMPORT", $"\u00ff\u0080\u0001k{(char)kind}", "x", "0").ShouldContain(needed);
-
-        old.Replica.Data.KeyCount.ShouldBe(0);
-        ((TypeModule)module).Commands.ShouldAllBe(spec => spec.SinceProtocol >= module.SinceProtocol);
-        if (module.SinceProtocol >= ProtocolVersion.OneRedis)
-            Ask("KVDATA EXPORT 0 FORMAT 8").ShouldContain("needs backup format 9");
+        Ask("KVDATA EXPORT 0 FORMAT 8").ShouldContain("needs backup format 9");
     }
 
     [Fact]

@@ -40,7 +40,7 @@ public sealed class BulkCommandTests
     public void A_command_is_a_few_mutations_with_the_result_of_single_ones(
         char type, string command, int runs, int bytesPerMember)
     {
-        var (expected, singles) = Run(new() { ProtocolLimit = ProtocolVersion.LastingFaults - 1 }, "leader");
+        var (expected, singles) = Run(new() { LeastRunMembers = int.MaxValue }, "leader");
         singles.Count.ShouldBeGreaterThanOrEqualTo(Length / 3);
         CountRuns(singles).ShouldBe(0);
         foreach (var level in (string[])["leader", "linearizable"])
@@ -76,7 +76,7 @@ public sealed class BulkCommandTests
         nodes.Net.Loses = (_, to, message) =>
         {
             sizes.UnionWith(nodes.Net.Replicas.Select(static replica => (long)replica.Data.CountMembers("d"u8).Live));
-            return to == cut.Incarnation && message is Mutations or MutationsPart && ++sent == 1;
+            return to == cut.Incarnation && message is Mutations && ++sent == 1;
         };
 
         nodes.Connect("n2").Lines($"CONSISTENCY {level}", "RENAME k d").ShouldBe("OK OK");

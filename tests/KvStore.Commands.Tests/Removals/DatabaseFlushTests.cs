@@ -74,7 +74,6 @@ public sealed class DatabaseFlushTests : IDisposable
     public void It_breaks_only_a_WATCH_in_its_own_database(int database, bool isBroken)
     {
         using var store = new TestStore();
-        store.Upgrade();
         store.Send($"SELECT {database}\nSET k v\nWATCH k\n");
 
         store.SendAs(TestStore.Connect(id: 2), "FLUSHDB\n");

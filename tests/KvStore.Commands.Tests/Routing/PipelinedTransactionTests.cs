@@ -186,14 +186,6 @@ public sealed class PipelinedTransactionTests : PipelinedTransactionSpec
     }
 
     [Fact]
-    public void Before_protocol_16_each_transaction_is_a_request()
-    {
-        using var nodes = Start(new ReplicaSettings { ProtocolLimit = 15 }, "n1", "n2");
-
-        Compare(nodes.Connect("n2"), Repeat(Increment, 3)).ShouldBe(3);
-    }
-
-    [Fact]
     public void Consecutive_transactions_of_one_group_share_a_request()
     {
         using var groups = new TestGroups();

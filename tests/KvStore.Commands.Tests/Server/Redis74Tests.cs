@@ -29,7 +29,6 @@ public sealed class Redis74Tests
     public void HEXPIRE_names_the_mistake(string arguments, string error)
     {
         using var store = new TestStore();
-        store.Upgrade();
 
         store.Send($"HEXPIRE h 10 {arguments}\n").ShouldBe($"ERR {error}\n");
     }
@@ -38,7 +37,6 @@ public sealed class Redis74Tests
     public void A_small_hash_with_an_expiring_field_is_a_listpackex()
     {
         using var store = new TestStore();
-        store.Upgrade();
         const string expire = "OBJECT ENCODING h\nHEXPIRE h 10 FIELDS 1 a\nOBJECT ENCODING h\n";
 
         store.Send($"HSET h a 1\n{expire}").ShouldBe("1\nlistpack\n1\n\nlistpackex\n");

@@ -82,22 +82,6 @@ public sealed class ConsumerTimeTests : IDisposable
     }
 
     [Fact]
-    public void No_active_time_is_stored_before_protocol_17()
-    {
-        using var old = new TestStore(settings: new() { ProtocolLimit = 16 });
-        old.ServerInfo.Data.Target = old.Replica;
-        old.Words("XGROUP CREATE s g $ MKSTREAM\n" + Poll);
-        old.Resp("RESTORE", "t", "0", Encoding.Latin1.GetString(Convert.FromHexString(DumpOfIdleConsumer)));
-        var member = StreamNames.Consumer(new("g"u8, generation: 0), "bob"u8);
-        var name = Encoding.Latin1.GetString(new StorageKey(0, "t"u8, KeyType.Stream, member).ToArray());
-        old.Resp("KVDATA", "IMPORT", name, new string('\0', 8) + new string('\xFF', 8), "0").ShouldBe("+OK\r\n");
-        old.Replica.Advance(TestStore.StartMs + 900);
-
-        old.Words(Poll + "\nXINFO CONSUMERS s g").ShouldEndWith("idle 900 inactive 900");
-        old.Words("XINFO CONSUMERS t g").ShouldMatch(@"^(name \w+ pending 0 idle (\d+) inactive \2 ?){2}$");
-    }
-
-    [Fact]
     public void A_consumer_that_keeps_polling_writes_once_a_second()
     {
         var (startMs, first) = (_nodes.Net.NowMs, _nodes.Cluster["n1"].Status.LastNumber);

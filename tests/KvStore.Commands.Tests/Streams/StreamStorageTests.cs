@@ -9,8 +9,6 @@ public sealed class StreamStorageTests : IDisposable
 {
     private readonly TestStore _store = new();
 
-    public StreamStorageTests() => _store.Upgrade();
-
     public void Dispose() => _store.Dispose();
 
     [Theory]

@@ -43,7 +43,6 @@ internal sealed class SmallNode : IDisposable
     public SmallNode()
     {
         Store = new(settings: Settings, scripts: _lua.Create(), memory: _budget);
-        Store.Upgrade();
         _keyspace = CountingKeyspace.Of(Store);
         _keyspace.MaxAccesses = MaxAccesses;
         Run(Move.Definitions);

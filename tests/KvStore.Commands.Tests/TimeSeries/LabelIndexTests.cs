@@ -95,7 +95,6 @@ public sealed class LabelIndexTests
     public void The_index_leaves_its_memory_to_the_data()
     {
         using var store = new TestStore(settings: new() { CapacityBytes = 8 << 20 });
-        store.Upgrade();
         var memory = store.Replica.Data.Writes.Derived;
         for (var i = 0; i < 2_000; i++)
             store.Send($"TS.CREATE s{i} LABELS a {i}\n");

@@ -63,7 +63,6 @@ public sealed class SeriesGroupTests : RoutingSpec
         Client.Lines($"TS.GET {{{Far}}}d").ShouldBe("0 3");
 
         using var single = new TestStore();
-        single.Upgrade();
         var other = Enumerable.Range(0, 99).Select(static i => $"o{i}")
             .First(key => Client.Resp($"TS.CREATE {key}") == "+OK" && Client.Resp($"RENAME {key} {Far}") != "+OK");
         single.Send($"TS.CREATE {Far}\nTS.CREATE {other}\nTS.CREATERULE {Far} {other} AGGREGATION sum 10\n");

@@ -9,7 +9,6 @@ public abstract class SeriesSpec : IDisposable
     protected SeriesSpec()
     {
         Store = new(memory: Budget);
-        Store.Upgrade();
     }
 
     protected MemoryBudget Budget { get; } = new(limitBytes: 1 << 20);

@@ -91,18 +91,6 @@ public sealed class RestoredUseTests
         IdleTimes(groups, "k").ShouldAllBe(seconds => (seconds >= 3_600) == isIdle);
     }
 
-    [Fact]
-    public void Under_an_older_protocol_only_the_node_that_runs_the_command_has_the_idle_time()
-    {
-        using var groups = new TestGroups(
-            groups: 1, replicas: 3, settings: new() { ProtocolLimit = ProtocolVersion.OneRedis });
-
-        Restore(groups.Connect("g1-2"), "k", Text);
-        groups.Run(500);
-
-        IdleTimes(groups, "k").Select(static seconds => seconds >= 3_600).ShouldBe([true, false, false]);
-    }
-
     private static void Restore(TestClient client, string key, string payload) =>
         client.BeginRaw(TestStore.Encode("RESTORE", key, "900000", payload, "REPLACE", "IDLETIME", Hour))
             .AwaitRaw().ShouldBe("+OK\r\n");

@@ -14,7 +14,6 @@ public sealed class DefaultPasswordTests : IDisposable
     public DefaultPasswordTests()
     {
         _store = new(users: _configured);
-        _store.Upgrade();
         _store.Send("AUTH old\n").ShouldBe("OK\n");
     }
 

@@ -41,22 +41,6 @@ public sealed class NewerRuleTests : IDisposable
         _store.Send("ACL SETUSER u reset on nopass\nAUTH u any\n").ShouldBe("OK\nOK\n");
     }
 
-    [Theory]
-    [InlineData(ProtocolVersion.AutomaticForgetting, "-sentinel|myid", "needs protocol 16")]
-    [InlineData(ProtocolVersion.AutomaticForgetting, "(+@all -sentinel|myid)", "needs protocol 16")]
-    [InlineData(ProtocolVersion.AutomaticForgetting, "-sentinel", "OK")]
-    [InlineData(ProtocolVersion.LastingFaults, "-sentinel|myid", "OK")]
-    [InlineData(ProtocolVersion.PeerHealth, "db=1", "needs protocol 18")]
-    [InlineData(ProtocolVersion.PeerHealth, "(resetdbs)", "needs protocol 18")]
-    [InlineData(ProtocolVersion.PeerHealth, "-select +select|1", "needs protocol 18")]
-    [InlineData(ProtocolVersion.PeerHealth, "alldbs", "OK")]
-    public void A_rule_waits_for_the_protocol_of_its_command(byte protocol, string rule, string reply)
-    {
-        using var nodes = TestGroups.OfDefaultGroup(new ReplicaSettings { ProtocolLimit = protocol }, "n1");
-
-        nodes.Connect("n1").Lines($"ACL SETUSER u +@all {rule}").ShouldContain(reply);
-    }
-
     // That release allows nothing to a user with the rule resetdbs or db=.
     [Theory]
     [InlineData("-select +select|1", true)]

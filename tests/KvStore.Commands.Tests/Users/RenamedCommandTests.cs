@@ -29,7 +29,6 @@ public sealed class RenamedCommandTests : IDisposable
     [Fact]
     public void A_disabled_command_is_not_listed_and_cannot_run_inside_another()
     {
-        _store.Upgrade();
 
         _store.Resp("COMMAND").ShouldNotContain("flushall");
         _store.Resp("COMMAND", "LIST").ShouldNotContain("flushall");

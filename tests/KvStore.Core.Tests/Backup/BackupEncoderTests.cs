@@ -18,7 +18,7 @@ public sealed class BackupEncoderTests
         (encoder.Entries, encoder.Length).ShouldBe((1000, file.WrittenCount));
 
         var decoder = new BackupDecoder(file.WrittenMemory);
-        (decoder.Version, decoder.CreatedAtMs).ShouldBe((4u, 42));
+        (decoder.Version, decoder.CreatedAtMs).ShouldBe((10u, 42));
         var next = 0;
         while (decoder.TryRead(out var records, out _))
         {

@@ -80,15 +80,6 @@ public sealed class DatabaseFlushTests : IDisposable
         Counts(_cluster.StartAgain(replica.Incarnation, syncedOnly: true)).ShouldBe([21, 0, 21]);
     }
 
-    [Fact]
-    public void It_waits_for_protocol_20()
-    {
-        using var old = new ReplicaCluster(2, new() { ProtocolLimit = ProtocolVersion.SafeTogether });
-        old.Run(2_000);
-
-        old.Turn(old.Replicas[0], static replica => replica.Writes.TryFlush(0).ShouldBeFalse());
-    }
-
     private static long[] Counts(Replica replica) =>
         [.. Enumerable.Range(0, 3).Select(database => replica.Data.Keyspace.CountsOf(database).Keys)];
 

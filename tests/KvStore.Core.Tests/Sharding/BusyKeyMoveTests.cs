@@ -16,10 +16,9 @@ public sealed class BusyKeyMoveTests : IDisposable
     private readonly List<PeerMessage> _sent = [];
     private readonly SortedDictionary<long, SlotChunk> _chunks = [];
     private long _delivered;
-    private int _protocolLimit;
 
     private GroupCluster Cluster => field ??= new(
-        groups: 2, replicas: 2, new() { MessageBytes = 512, LeastRunMembers = 4, ProtocolLimit = _protocolLimit });
+        groups: 2, replicas: 2, new() { MessageBytes = 512, LeastRunMembers = 4 });
 
     private Replica Donor => Cluster["g1-1"];
 
@@ -117,18 +116,6 @@ public sealed class BusyKeyMoveTests : IDisposable
         Cluster.Net.Run(11_000);
         IsHeld(Key).ShouldBeFalse();
         Donor.Groups.Stall.ShouldNotBeNull().Key.ToArray().ShouldBe(Key);
-    }
-
-    [Fact]
-    public void Under_an_older_protocol_nothing_new_is_sent_and_an_outrun_move_is_reported_instead_of_fenced()
-    {
-        _protocolLimit = ProtocolVersion.LastingFaults;
-        Fill(Key, 1_000);
-        Begin();
-        RunUntil(() => Donor.Groups.Stall is { IsOutrun: true }, () => Expire(Key, 500_000));
-        Cluster.Map.Move!.Phase.ShouldBe(MovePhase.Copying);
-        Finish(static () => { });
-        _sent.Max(static message => message.SinceProtocol).ShouldBeLessThan(ProtocolVersion.PeerHealth);
     }
 
     [Theory]

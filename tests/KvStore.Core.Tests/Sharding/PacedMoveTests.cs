@@ -20,7 +20,7 @@ public sealed class PacedMoveTests
         {
             holds += message is MoveHold ? 1 : 0;
             fences += cluster.Map.Move?.Phase == MovePhase.Fenced ? 1 : 0;
-            return to == slow.Incarnation && message is Mutations or MutationsPart or DigestReply;
+            return to == slow.Incarnation && message is Mutations or DigestReply;
         };
 
         cluster.Plan();

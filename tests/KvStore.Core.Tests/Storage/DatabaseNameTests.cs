@@ -30,8 +30,7 @@ public sealed class DatabaseNameTests
 
                 (parsed.Database, parsed.Collection, parsed.Key.SequenceEqual(key)).ShouldBe((database, type, true));
                 seen.Add(Convert.ToHexString(name)).ShouldBeTrue();
-                // The member "x" is of a kind of module that format 8 lacks.
-                (BackupFormat.VersionNeededBy(name) == BackupFormat.DatabasesVersion)
+                (BackupFormat.VersionNeededBy(name) == 9)
                     .ShouldBe(database > 15 || type == KeyType.Module);
             }
         }

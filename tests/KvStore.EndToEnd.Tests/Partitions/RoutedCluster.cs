@@ -80,10 +80,9 @@ internal sealed class RoutedCluster : IAsyncDisposable
         Network.Dispose();
     }
 
-    // A new cluster serves before its votes and its protocol are on every disk, and needs all nodes for those.
+    // A new cluster serves before its votes are on every disk, and needs all nodes for those.
     private static async Task UntilFormedAsync(RoutedNode node)
     {
-        await node.UntilInfoAsync($"protocol_active:{ProtocolVersion.Newest}");
         await Eventually.AreTrueAsync(
             async () => await node.AskAsync("KVDATA VOTERS\nKVDATA VOTERS PENDING") == "n1\nn2\nn3\n\n(nil)",
             () => $"not all nodes vote:\n{node.Output}");

@@ -1,19 +1,21 @@
 using System.Diagnostics;
+using System.Security.Cryptography;
+using KvStore.Core.Log;
 using KvStore.Core.Replication.Messages;
 using KvStore.EndToEnd.Tests.Processes;
 
 namespace KvStore.EndToEnd.Tests.Upgrade;
 
 /// <summary>
-/// This build beside earlier releases. They are built from the git history, unless <c>KV_PREVIOUS_BUILD</c> names the
-/// folder of the one with the previous protocol.
+/// This build beside the last release. That is built from the git history, unless <c>KV_PREVIOUS_BUILD</c> names its
+/// folder.
 /// </summary>
 [Trait("Category", "Slow")]
 public sealed class RollingUpgradeTests
 {
     private const int New = ProtocolVersion.Newest;
-    private const int Old = New - 1;
-    private const string CreateIndex = "FT.CREATE i SCHEMA t TAG";
+    private const int Old = ProtocolVersion.Oldest;
+    private const int TooOld = Old - 1;
 
     // Level all needs every voter, so it runs only between the restarts.
     private static readonly string[] Levels = ["one", "leader", "quorum", "linearizable"];
@@ -21,16 +23,16 @@ public sealed class RollingUpgradeTests
     private readonly LevelLoad _load = new();
 
     [Theory]
-    [InlineData(null, "off", "on")]
-    [InlineData("on", "on", "on")]
-    [InlineData("off", "off", "off")]
+    [InlineData(null, "on")]
+    [InlineData("on", "on")]
+    [InlineData("off", "off")]
     public async Task A_cluster_of_the_last_release_is_upgraded_under_load_without_an_error_or_a_loss(
-        string? waitForCopy, string stateBefore, string stateAfter)
+        string? waitForCopy, string state)
     {
         string[] setting = waitForCopy is null ? [] : ["--set", $"kv.consistency.wait-for-copy={waitForCopy}"];
         await using var cluster = await ClusterUnderTest.StartOfAsync(
-            await BuildAsync(New), 3, ["--set", "kv.consistency.voters=3", .. setting]);
-        await UntilAllReportAsync(cluster, "wait_for_copy", stateBefore);
+            await BuildAsync(), 3, ["--set", "kv.consistency.voters=3", .. setting]);
+        await UntilAllReportAsync(cluster, "wait_for_copy", state);
         var leader = cluster.Nodes.ToList().IndexOf(await cluster.UntilOneLeaderAsync());
 
         for (var i = 0; i < 3; i++)
@@ -38,71 +40,97 @@ public sealed class RollingUpgradeTests
         await _load.DuringAsync(cluster.Nodes, [.. Levels, "all"], () => UntilActiveAsync(cluster, New));
 
         await _load.ShouldBeStoredAsync(cluster);
-        await UntilAllReportAsync(cluster, "wait_for_copy", stateAfter);
+        await UntilAllReportAsync(cluster, "wait_for_copy", state);
     }
 
     [Fact]
-    public Task Nodes_of_an_older_release_are_upgraded_and_go_back_too() =>
-        Three_nodes_are_upgraded_under_load_and_one_goes_back_without_an_error_or_a_loss(
-            ProtocolVersion.AutomaticForgetting);
-
-    [Theory]
-    [InlineData(Old)]
-    public async Task Three_nodes_are_upgraded_under_load_and_one_goes_back_without_an_error_or_a_loss(int old)
+    public async Task Three_nodes_are_upgraded_under_load_and_one_goes_back_without_an_error_or_a_loss()
     {
-        var previous = await BuildAsync(old);
+        var previous = await BuildAsync();
         await using var cluster = await ClusterUnderTest.StartOfAsync(previous, 3, "--set", "kv.consistency.voters=3");
-        await UntilActiveAsync(cluster, old);
+        await UntilActiveAsync(cluster, Old);
         var leader = cluster.Nodes.ToList().IndexOf(await cluster.UntilOneLeaderAsync());
 
         await ReplaceAsync(cluster, leader, build: null);
         await ReplaceAsync(cluster, (leader + 1) % 3, build: null);
-        (await cluster.Nodes[leader].AskAsync($"CONFIG SET protocol-limit {old}")).ShouldBe("OK");
+        (await cluster.Nodes[leader].AskAsync($"CONFIG SET protocol-limit {Old}")).ShouldBe("OK");
         await ReplaceAsync(cluster, (leader + 2) % 3, build: null);
         // The load so far is enough to start a snapshot, during which SAVE is refused.
         await Eventually.AreTrueAsync(
             async () => (await cluster.Nodes[leader].InfoAsync())["rdb_bgsave_in_progress"] == "0",
             static () => "a snapshot does not end");
         (await cluster.Nodes[leader].AskAsync("SAVE")).ShouldBe("OK");
-        await ReplaceAsync(cluster, leader, previous, old);
+        await ReplaceAsync(cluster, leader, previous, Old);
         (await cluster.Nodes[leader].AskAsync("CONFIG UNSET protocol-limit")).ShouldBe("OK");
-        await UntilActiveAsync(cluster, old);
-        if (old < ProtocolVersion.LastingFaults)
-            (await cluster.Nodes[(leader + 1) % 3].AskAsync(CreateIndex)).ShouldContain("needs protocol");
+        await UntilActiveAsync(cluster, Old);
         await ReplaceAsync(cluster, leader, build: null);
         await _load.DuringAsync(cluster.Nodes, [.. Levels, "all"], () => UntilActiveAsync(cluster, New));
 
         await _load.ShouldBeStoredAsync(cluster);
-        (await cluster.Nodes[0].AskAsync(CreateIndex)).ShouldBe("OK");
-        (await cluster.Nodes[1].AskAsync("FT._LIST")).ShouldBe("i");
     }
 
     [Fact]
-    public async Task The_previous_build_neither_joins_an_upgraded_cluster_nor_opens_its_folder()
+    public async Task A_cluster_that_is_held_at_an_older_protocol_is_refused_unharmed_until_all_its_nodes_stop()
     {
-        var previous = await BuildAsync(Old);
-        await using var cluster = await ClusterUnderTest.StartAsync(1);
+        await using var cluster = await ClusterUnderTest.StartOfAsync(
+            await BuildAsync(), 3, "--set", $"kv.cluster.protocol-limit={TooOld}");
+        await UntilActiveAsync(cluster, TooOld);
+        await _load.DuringAsync(cluster.Nodes, Levels, static () => Task.CompletedTask);
+        var (stopped, seeds) = (cluster.Nodes[2], cluster.Nodes.Select(static node => node.Remoting).ToList());
+        await StopAsync(stopped);
+        var before = HashLog(stopped);
+        before.ShouldNotBeEmpty();
+
+        await _load.DuringAsync(cluster.Nodes.Take(2), Levels, async () =>
+        {
+            await ShouldBeRefusedAsync(NodeUnderTest.Launch("n4", seeds: seeds));
+            await ShouldBeRefusedAsync(NodeUnderTest.Launch(
+                stopped.Name, remoting: stopped.Remoting, seeds: seeds, dataFolder: stopped.DataFolder));
+        });
+
+        HashLog(stopped).ShouldBe(before);
+        await cluster.RestartAsync(stopped);
+        await cluster.WaitUntilReadyAsync();
+        await UntilAllReportAsync(cluster, "protocol_required", $"{TooOld}");
+        foreach (var node in cluster.Nodes)
+            await StopAsync(node);
+        cluster.Build = null;
+        await cluster.RestartAsFirstSeedAsync(cluster.Nodes[0], emptied: false);
+        foreach (var node in cluster.Nodes.Skip(1).ToList())
+            await cluster.RestartAsync(node);
+        await cluster.WaitUntilReadyAsync();
         await UntilActiveAsync(cluster, New);
-        var node = cluster.Nodes[0];
-
-        await using var joiner = NodeUnderTest.LaunchOf(previous, "n2", seeds: [node.Remoting]);
-        (await joiner.WaitForExitAsync()).ShouldBe(1, joiner.Output);
-        (await node.AskAsync("SAVE")).ShouldBe("OK");
-        await node.KillAsync();
-        await using var opener = NodeUnderTest.LaunchOf(previous, node.Name, dataFolder: node.DataFolder);
-        (await opener.WaitForExitAsync()).ShouldBe(4, opener.Output);
-
-        joiner.Output.ShouldContain($"The cluster uses protocol {New}, but this build speaks only up to protocol {Old}");
-        opener.Output.ShouldContain($"The data folder needs protocol {New}");
-        (joiner.Output + opener.Output).ShouldNotContain("ready:");
+        await _load.ShouldBeStoredAsync(cluster);
     }
 
-    private static async Task<string> BuildAsync(int protocol)
+    private static async Task ShouldBeRefusedAsync(NodeUnderTest launched)
     {
-        if (protocol == Old && Environment.GetEnvironmentVariable("KV_PREVIOUS_BUILD") is { Length: > 0 } ready)
+        await using var node = launched;
+        (await node.WaitForExitAsync()).ShouldBe(1, node.Output);
+        node.Output.ShouldContain($"uses protocol {TooOld}, but this build needs {Old}");
+        node.Output.ShouldNotContain("ready:");
+    }
+
+    private static List<string> HashLog(NodeUnderTest node) =>
+    [
+        .. from path in Directory.GetFiles(Path.Combine(node.DataFolder!, node.Name)).Order(StringComparer.Ordinal)
+        let name = Path.GetFileName(path)
+        where LogFormat.HasRecords(name) || LogFormat.IsMarker(name)
+        select $"{name} {Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(path)))}",
+    ];
+
+    private static async Task StopAsync(NodeUnderTest node)
+    {
+        node.Terminate();
+        (await node.WaitForExitAsync()).ShouldBe(0, node.Output);
+    }
+
+    private static async Task<string> BuildAsync()
+    {
+        if (Environment.GetEnvironmentVariable("KV_PREVIOUS_BUILD") is { Length: > 0 } ready)
             return ready;
         var script = Path.Combine(Repository.Root, "tests", "upgrade", "build-previous");
-        using var build = Process.Start(new ProcessStartInfo(script, [$"{protocol}"])
+        using var build = Process.Start(new ProcessStartInfo(script)
         {
             UseShellExecute = false, RedirectStandardOutput = true, RedirectStandardError = true,
         })!;
@@ -131,8 +159,7 @@ public sealed class RollingUpgradeTests
         await _load.DuringAsync(cluster.Nodes, [.. Levels, "all"], static () => Task.CompletedTask);
         await _load.DuringAsync(cluster.Nodes.Where(other => other != node), Levels, async () =>
         {
-            node.Terminate();
-            (await node.WaitForExitAsync()).ShouldBe(0, node.Output);
+            await StopAsync(node);
             cluster.Build = build;
             var next = await cluster.RestartAsync(node);
             await cluster.WaitUntilReadyAsync();

@@ -73,7 +73,7 @@ public sealed class UpgradeTests : FixtureSpec
         await Nodes[0].WaitUntilWritableAsync();
 
         (await Nodes[0].TalkAsync("GET kept\nEXISTS gone\nKVDATA VOTERS\n")).ShouldBe("v\n0\nn1\nn2\n\n");
-        (await Nodes[0].InfoAsync())["protocol_active"].ShouldBe("15");
+        (await Nodes[0].InfoAsync())["protocol_active"].ShouldBe("20");
     }
 
     [Fact]

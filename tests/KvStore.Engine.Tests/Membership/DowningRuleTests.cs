@@ -103,22 +103,11 @@ public sealed class DowningRuleTests
     }
 
     [Theory]
-    [InlineData(0, "2")]
-    [InlineData(1, "2")]
-    [InlineData(2, "")]
-    public void Beside_an_older_release_a_broken_link_downs_its_higher_end(int decider, string downed)
+    [InlineData("UUi", false)]
+    [InlineData("UJi", true)]
+    public void Suspicion_is_withdrawn_for_a_join(string members, bool withdraws)
     {
-        _policy.Update(static _ => "a", static _ => false, hasOlderMembers: true);
-        Run(new DowningRule(Node(decider), _policy), View("iUi"), StableAfterMs).ShouldBe(downed);
-    }
-
-    [Theory]
-    [InlineData("UUi", false, false)]
-    [InlineData("UJi", false, true)]
-    [InlineData("UJi", true, false)]
-    public void Suspicion_is_withdrawn_for_a_join_unless_a_member_is_older(string members, bool isOlder, bool withdraws)
-    {
-        _policy.Update(static _ => "a", static _ => false, isOlder);
+        _policy.Update(static _ => "a", static _ => false);
         var step = new DowningRule(Node(0), _policy).Decide(View(members), TickMs);
         (step is DowningStep.WithdrawSuspicion).ShouldBe(withdraws);
     }

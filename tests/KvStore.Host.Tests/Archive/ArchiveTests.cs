@@ -28,7 +28,7 @@ public sealed partial class ArchiveTests : IAsyncLifetime, IDisposable
         _node = await NodeLife.StartAsync(EmbeddedPlan.Of(new() { DataFolder = _folder, Hocon = hocon }));
         var endpoints = _node.Store.Endpoints;
         await Eventually.Holds(() =>
-            endpoints.Status is { IsLoading: false, IsRaisingProtocol: false, Leader.IsSelf: true });
+            endpoints.Status is { IsLoading: false, Leader.IsSelf: true });
         var local = new System.Net.IPEndPoint(System.Net.IPAddress.Loopback, 0);
         _connection = new(endpoints.Local!.Connect(local, local, null), TimeProvider.System, int.MaxValue, default);
         _history = new("n1", async (command, _) => (await _connection.SendAsync([[.. command]]))[0]);

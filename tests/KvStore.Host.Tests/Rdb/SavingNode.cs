@@ -57,7 +57,7 @@ internal sealed class SavingNode : IAsyncDisposable
                 AllowsShutdown = true,
                 Log = line => Log.Enqueue($"{line}"),
             });
-        await Eventually.Holds(() => _life.Store.Endpoints.Status is { IsLoading: false, IsRaisingProtocol: false });
+        await Eventually.Holds(() => _life.Store.Endpoints.Status is { IsLoading: false });
     }
 
     /// <summary>Sends commands on one connection, and returns all that the node has sent.</summary>

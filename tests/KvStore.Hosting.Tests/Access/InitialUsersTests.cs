@@ -55,28 +55,6 @@ public sealed class InitialUsersTests : IDisposable
         (await SendAsync(node, "AUTH shop third")).ShouldBe("+OK");
     }
 
-    // Under protocol 19, a node stores exactly what release 0.7.0 does.
-    [Fact]
-    public async Task After_an_upgrade_the_file_replaces_only_the_users_that_no_command_has_changed()
-    {
-        const string older = "kv.cluster.protocol-limit = 19";
-        await File.WriteAllTextAsync(AclFile, "user shop on >old\nuser blog on >old\nuser gone on nopass");
-        await using (var first = await StartAsync(older))
-        {
-            (await SendAsync(first, "ACL SETUSER blog resetpass >set", "ACL SETUSER own on nopass"))
-                .ShouldBe("+OK +OK");
-        }
-        await File.WriteAllTextAsync(AclFile, "user shop on >new\nuser blog on >old");
-        await using var node = await StartAsync(older);
-        await AwaitDoctorAsync(node, "problem", "for these users: blog, gone, shop");
-
-        (await SendAsync(node, "CONFIG SET protocol-limit 0")).ShouldBe("+OK");
-
-        await AwaitDoctorAsync(node, "problem", "for these users: blog");
-        (await SendAsync(node, "AUTH shop new", "AUTH blog set", "AUTH own x", "AUTH gone x"))
-            .ShouldBe("+OK +OK +OK -WRONGPASS");
-    }
-
     [Fact]
     public async Task A_joining_node_is_closed_until_it_has_the_users_of_the_database()
     {
@@ -117,12 +95,10 @@ public sealed class InitialUsersTests : IDisposable
         (await SendAsync(node, "PING")).ShouldBe("-NOAUTH");
     }
 
-    private Task<KvNode> StartAsync() => StartAsync("");
-
-    private Task<KvNode> StartAsync(string hocon) => KvNode.StartAsync(new()
+    private Task<KvNode> StartAsync() => KvNode.StartAsync(new()
     {
         DataFolder = _folder.FullName,
         LoggerFactory = _log,
-        Hocon = $"kv.clients.acl-file = \"{AclFile}\"\n{hocon}",
+        Hocon = $"kv.clients.acl-file = \"{AclFile}\"",
     });
 }

@@ -103,20 +103,6 @@ public sealed class PasswordChangeTests : IDisposable
         (await AskDoctorAsync(node)).ShouldBe("");
     }
 
-    [Fact]
-    public async Task A_configured_password_stays_until_all_nodes_can_follow_a_change()
-    {
-        await using var node = await KvNode.StartAsync(
-            new() { InMemory = true, Password = "old", Hocon = "kv.cluster.protocol-limit = 19" });
-
-        var error = await Should.ThrowAsync<KvException>(
-            async () => await node.Client.ExecuteAsync("CONFIG", "SET", "timeout", "7", "requirepass", "new"));
-
-        error.Message.ShouldEndWith("can only be changed there until protocol 20 is active");
-        (await node.Client.ExecuteAsync("CONFIG", "GET", "timeout")).ToString().ShouldNotContain("7");
-        (await SendAsync(node, "AUTH old")).ShouldBe("+OK");
-    }
-
     // No machine has this optional address, so the test listens only on loopback.
     [Fact]
     public async Task Protected_mode_keeps_a_password_on_a_node_that_is_meant_for_other_machines()

@@ -124,12 +124,10 @@ public sealed class KeptFilesTests : NodeSpec
         (await node.TalkAsync("KVHISTORY PURGE\nINFO doctor\n")).ShouldNotContain("the history reaches back");
     }
 
-    [Theory]
-    [InlineData(16)]
-    [InlineData(17)]
-    public async Task From_protocol_17_a_flush_has_a_later_marker_than_the_write_before_it(int protocol)
+    [Fact]
+    public async Task A_flush_has_a_later_marker_than_the_write_before_it()
     {
-        await using (var node = await StartAsync($"kv.cluster.protocol-limit = {protocol}", isOn: protocol == 17))
+        await using (var node = await StartAsync(""))
         {
             await node.TalkAsync("SET key 1\n");
             for (var i = 0; i < 20; i++)
@@ -140,7 +138,7 @@ public sealed class KeptFilesTests : NodeSpec
         var writes = new WriteTimes();
         recovery.Step(int.MaxValue, writes).ShouldBeTrue();
 
-        writes.Times.Distinct().Count(static time => time > 0).ShouldBe(protocol == 17 ? 21 : 0);
+        writes.Times.Distinct().Count(static time => time > 0).ShouldBe(21);
     }
 
     [Theory]

@@ -23,7 +23,6 @@ public sealed class SetAsideCauseTests
     [InlineData(MergeObstacle.OtherDatabase, "--newer")]
     [InlineData(MergeObstacle.MovedSlots, "--merge")]
     [InlineData(MergeObstacle.UnknownCutoff, null)]
-    [InlineData(MergeObstacle.OldProtocol, null)]
     [InlineData(MergeObstacle.Flush, null)]
     public void Returned_writes_are_merged_only_if_the_majority_never_had_them(MergeObstacle obstacle, string? mode) =>
         ShouldAdvise(mode, SetAsideCause.Of(obstacle).MarkerOf(Backup));

@@ -7,14 +7,13 @@ namespace KvStore.Node.Tests.Forming;
 public sealed class JoinTargetsTests
 {
     [Theory]
-    [InlineData(0UL, false, nameof(NearbyCluster.Minority))]
-    [InlineData(7UL, false, nameof(NearbyCluster.Majority))]
-    [InlineData(0UL, true, nameof(NearbyCluster.Stranger))]
-    public void An_older_release_is_a_minority_unless_it_has_groups_or_another_database(
-        ulong lineage, bool isStranger, string expected)
+    [InlineData(false, false, nameof(NearbyCluster.Minority))]
+    [InlineData(true, false, nameof(NearbyCluster.Majority))]
+    [InlineData(true, true, nameof(NearbyCluster.Stranger))]
+    public void A_cluster_is_ranked_by_its_database_and_its_majority(bool hasMajority, bool isStranger, string expected)
     {
-        var targets = new JoinTargets();
-        targets.OnCluster(new("akka.tcp", "kv", "a", 1), Pictures.Of("a") with { Lineage = lineage }, 0, isStranger);
+        var (targets, picture) = (new JoinTargets(), Pictures.Of("a") with { HasMajority = hasMajority });
+        targets.OnCluster(new("akka.tcp", "kv", "a", 1), picture, 0, isStranger);
         targets.Best.ToString().ShouldBe(expected);
     }
 

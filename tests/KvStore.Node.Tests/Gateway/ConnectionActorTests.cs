@@ -28,7 +28,8 @@ public sealed partial class ConnectionActorTests : NodeSpec
         _transport = new ProbeTransport(TestActor);
         _clients.TryEnter(out var id);
         var client = new ClientConnected(id, _transport, null, null, CertificateName: null, IsInProcess: false);
-        var gateway = new GatewayEnvironment(Settings, RequestLimits.Default, TestActor, _clients, _time);
+        var limits = RequestLimits.Default.WithValueBytes(64 << 20);
+        var gateway = new GatewayEnvironment(Settings, limits, TestActor, _clients, _time);
         _connection = Sys.ActorOf(Props.Create(() => new ConnectionActor(client, gateway)));
     }
 
@@ -196,7 +197,6 @@ public sealed partial class ConnectionActorTests : NodeSpec
     [Fact]
     public async Task A_value_above_the_earlier_limit_that_stalls_loses_its_memory_to_a_client_that_waits()
     {
-        _clients.Limits = _clients.Limits.WithValueBytes(64 << 20);
         Type("*2\r\n$4\r\nECHO\r\n$9000000\r\n");
         await StallAsync();
 

@@ -21,15 +21,6 @@ public sealed class LargeValueTests : NodeSpec
     }
 
     [Fact]
-    public async Task The_larger_limit_waits_for_the_protocol()
-    {
-        await using var node = await StartNodeAsync("kv.cluster.protocol-limit = 15");
-
-        (await node.TalkAsync(Set("a", 9 << 20)))
-            .ShouldEndWith("kv.limits.value (8388608 bytes) until all nodes use protocol 16\r\n");
-    }
-
-    [Fact]
     public async Task Transactions_that_outgrow_their_shared_memory_all_finish()
     {
         await using var node = await StartNodeAsync("kv.limits { request = 8m, input = 32m }");

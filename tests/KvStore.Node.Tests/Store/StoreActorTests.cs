@@ -50,7 +50,6 @@ public sealed partial class StoreActorTests : NodeSpec
         await using var b = await StartNodeAsync("kv.node.name = b", join: a);
         TestProbe[] topics = [await SubscribeToMutationsAsync(a), await SubscribeToMutationsAsync(b)];
         await AwaitSubscriptionsKnownAsync(of: b, at: a);
-        await AwaitReplyContainingAsync(a, "INFO all\n", $"protocol_active:{ProtocolVersion.Newest}");
 
         (await a.TalkAsync($"SET key:1 {new string('x', 50_000)}\n")).ShouldBe("OK\n");
         foreach (var topic in topics)

@@ -11,8 +11,8 @@ public sealed class GoldenBytesTests
 {
     private const int BytesPerLine = 32;
 
-    public static TheoryData<int> Versions => new(Enumerable.Range(
-        ProtocolVersion.RollingUpgrades, ProtocolVersion.Newest - ProtocolVersion.RollingUpgrades + 1));
+    public static TheoryData<int> Versions =>
+        new(Enumerable.Range(ProtocolVersion.Oldest, ProtocolVersion.Newest - ProtocolVersion.Oldest + 1));
 
     [Theory]
     [MemberData(nameof(Versions))]
@@ -24,6 +24,31 @@ public sealed class GoldenBytesTests
             File.WriteAllText(path, text);
 
         text.ShouldBe(File.ReadAllText(path), "A new or changed message needs a new protocol: see CONTRIBUTING.md.");
+    }
+
+    [Fact]
+    public void Every_version_byte_that_release_0_8_sends_is_read()
+    {
+        foreach (var message in PeerCodecTests.Samples.Where(static m => m.SinceProtocol == ProtocolVersion.Oldest))
+        {
+            var bytes = PeerCodec.Encode(message);
+            for (byte version = 14; version <= ProtocolVersion.Oldest; version++)
+            {
+                var read = PeerCodec.Decode([version, .. bytes[1..]], PeerCodec.Manifest(message));
+                PeerCodec.Encode(read).ShouldBe(bytes);
+            }
+        }
+    }
+
+    [Theory]
+    [InlineData(16, 8)]
+    [InlineData(41, 0)]
+    public void A_reach_report_of_release_0_8_may_lack_its_last_fields(int missingBytes, long diskCeilingBytes)
+    {
+        var verdict = new HealthVerdict(true, false, 6, 7, diskCeilingBytes);
+        var bytes = PeerCodec.Encode(new ReachReport(new(1), new(2), 3, 4, 5, default, []) { Verdict = verdict });
+
+        PeerCodec.Decode(bytes[..^missingBytes], "h").ShouldBeOfType<ReachReport>().Verdict.ShouldBe(verdict);
     }
 
     [Fact]

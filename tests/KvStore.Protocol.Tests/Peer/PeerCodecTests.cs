@@ -91,7 +91,7 @@ public sealed class PeerCodecTests
         new Accept(new(1), 2, new(3, new(4)), 5, Vector, Entry: null) { Omitted = new(6, new(3, new(4))) },
         new Promise(new(1), 2, new(3, new(4)), Vector, Tail: null) { Omitted = new(5, new(6, new(7))) },
         new TailRequest(new(1), 2, new(3, new(4)), 5),
-        new TailPart(new(1), 2, new(3, new(4)), new MutationsPart(5, 9, new Mutations(new(7), 6, 2, Records(2)))),
+        new TailEntry(new(1), 2, new(3, new(4)), new Mutations(new(7), 6, 2, Records(2))),
         new Outbid(new(1), 2, new(3, new(4))),
         new ValuesRequest(new(1), 2, 3, ["a"u8.ToArray(), "bc"u8.ToArray()]),
         new ValuesReply(new(1), 2, 3, 2, Records(2)),
@@ -126,7 +126,6 @@ public sealed class PeerCodecTests
         new CopyConfirmation(new(7), new(8), 9),
         new DigestReply(new(1), 2, DigestRequest.Root, FlushedDatabases, Vector, Digests(64)) { Suspects = [5] },
         new TransferChunk(new(1), 2, 3, 8, 4, More: true, 5, FlushedDatabases, Vector, 3, Records(3)),
-        new MutationsPart(3, 9, new Mutations(new(7), 4, 1, new byte[] { 3, 1, 0, 0, 0, 0, 0, 0, 0 })),
         new StillBusy(new(1)),
         new DataSize(new(1), Bytes: 300_000_000, HasStopped: true),
         new RelayedStatus(new(1), new ReplicaStatus(new(2), "m", "n2", true, 3, VersionVector.Empty)),
@@ -134,8 +133,6 @@ public sealed class PeerCodecTests
         new LongScript(new(1), 2, HasEnded: true, 3, [[4], [5, 6]]),
         new ReachReport(
             new(1), new(2), 3, 4, 5, new(HealthState.Healthy, true, new(6, 7, 8, 9), 10, new(11)), [new(12)]),
-        new ReachReport(new(1), new(2), 3, 4, 5, default, []) { Verdict = new(true, false, 6, 7) },
-        new ReachReport(new(1), new(2), 3, 4, 5, default, []) { Verdict = new(true, false, 6, 7, 8, 9, 10, true) },
         new ReachReport(new(1), new(2), 3, 4, 5, default, [])
         {
             Verdict = new(true, false, 6, 7, 8, 9, 10, true) { DiskLeftBytes = 11, HoleBytes = 12 },
@@ -257,11 +254,18 @@ public sealed class PeerCodecTests
         var manifest = PeerCodec.Manifest(message);
         PeerCodec.Encode(PeerCodec.Decode(bytes, manifest)).ShouldBe(bytes);
         PeerCodec.Decode(bytes, manifest).GetType().ShouldBe(message.GetType());
-        for (var cut = 0; cut < bytes.Length; cut++)
+        // These cuts leave a valid message: a report of release 0.8.0, or a chunk without its one record.
+        int[] validCuts = message switch
+        {
+            ReachReport => [bytes.Length - 16, bytes.Length - 41],
+            SlotChunk chunk => [bytes.Length - chunk.Records.Length],
+            _ => [],
+        };
+        foreach (var cut in Enumerable.Range(0, bytes.Length).Except(validCuts))
             Should.Throw<FormatException>(() => PeerCodec.Decode(bytes[..cut], manifest));
         Should.Throw<FormatException>(() => PeerCodec.Decode([.. bytes, 0], manifest));
         Should.Throw<FormatException>(() => PeerCodec.Decode(bytes, " "));
-        foreach (var version in (byte[])[ProtocolVersion.RollingUpgrades - 1, ProtocolVersion.Newest + 1])
+        foreach (var version in (byte[])[13, ProtocolVersion.Newest + 1])
         {
             bytes[0] = version;
             Should.Throw<FormatException>(() => PeerCodec.Decode(bytes, manifest)).Message.ShouldContain(

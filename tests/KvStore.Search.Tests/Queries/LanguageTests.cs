@@ -65,18 +65,6 @@ public sealed class LanguageTests : SingleNodeSpec
     }
 
     [Fact]
-    public void A_language_or_option_that_an_older_node_cannot_read_is_refused()
-    {
-        using var old = new SearchCluster(
-            TestGroups.OfDefaultGroup(settings: new() { ProtocolLimit = ProtocolVersion.LastingFaults }, "n1"));
-        var client = old.Connect("n1");
-        old.Ask(client, "FT.CREATE j LANGUAGE greek SCHEMA w TEXT").ShouldContain("upgrade all nodes");
-        old.Ask(client, "FT.CREATE j NOOFFSETS SCHEMA w TEXT").ShouldContain("upgrade all nodes");
-        old.Ask(client, "FT.CREATE j LANGUAGE_FIELD l SCHEMA w TEXT").ShouldContain("upgrade all nodes");
-        old.Ask(client, "FT.CREATE j NOHL LANGUAGE german SCHEMA w TEXT").ShouldBe("OK");
-    }
-
-    [Fact]
     public void A_document_is_stemmed_in_the_language_of_its_field()
     {
         Index("LANGUAGE_FIELD l SCHEMA w TEXT", "arance", "arancio", "arancio");

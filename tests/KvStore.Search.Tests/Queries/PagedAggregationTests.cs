@@ -27,18 +27,18 @@ public sealed class PagedAggregationTests
     ];
 
     [Fact]
-    public void Pages_give_the_rows_that_whole_parts_give_under_the_older_protocol()
+    public void Pages_from_several_groups_give_the_rows_of_one_node()
     {
-        using var older = Filled(new(replicas: 1, settings: new() { ProtocolLimit = ProtocolVersion.LastingFaults }));
+        using var alone = Filled(new(groups: 1, replicas: 1));
         using var groups = Filled(new(replicas: 2));
         using var single = Filled(new(groups: 1, replicas: 2));
         foreach (var request in Requests)
         {
-            var expected = older.Ask(older.Connect("g1-1"), $"FT.AGGREGATE i {request}");
+            var expected = alone.Ask(alone.Connect("g1-1"), $"FT.AGGREGATE i {request}");
             expected.ShouldMatch("^[1-9]", request);
             foreach (var level in (string[])["one", "leader", "linearizable"])
             {
-                foreach (var (cluster, node) in new[] { (older, "g1-1"), (groups, "g1-2"), (single, "g1-2") })
+                foreach (var (cluster, node) in new[] { (alone, "g1-1"), (groups, "g1-2"), (single, "g1-2") })
                 {
                     var client = cluster.Connect(node, level);
                     cluster.Ask(client, $"FT.AGGREGATE i {request}").ShouldBe(expected, request);
@@ -46,9 +46,6 @@ public sealed class PagedAggregationTests
                 }
             }
         }
-
-        // An older node would not understand a fetch: each command was one part.
-        older.Ask(older.Connect("g2-1"), "INFO commandstats").ShouldContain($"aggregate:calls={7 * Requests.Length},");
     }
 
     [Theory]
@@ -105,19 +102,17 @@ public sealed class PagedAggregationTests
         cluster.Await(client).ShouldBe("2 t 9");
     }
 
-    [Theory]
-    [InlineData(ProtocolVersion.LastingFaults, 102)]
-    [InlineData(ProtocolVersion.PeerHealth, 103)]
-    public void Transactions_and_scripts_read_a_cursor_over_other_groups(int protocol, int third)
+    [Fact]
+    public void Transactions_and_scripts_read_a_cursor_over_other_groups()
     {
-        using var cluster = Filled(new(replicas: 1, settings: new() { ProtocolLimit = protocol }));
+        using var cluster = Filled(new(replicas: 1));
         var client = cluster.Connect("g1-1");
         var id = cluster.Ask(client, "FT.AGGREGATE i * LOAD 1 n WITHCURSOR COUNT 1").Split(' ')[^1];
 
         cluster.Ask(client, "MULTI", $"FT.CURSOR READ i {id}", "EXEC").ShouldEndWith($"120 n 101 {id}");
-        cluster.Ask(client, "DEL d102", $"FT.CURSOR READ i {id}").ShouldBe($"1 120 n {third} {id}");
+        cluster.Ask(client, "DEL d102", $"FT.CURSOR READ i {id}").ShouldBe($"1 120 n 103 {id}");
         cluster.Ask(client, $"EVAL \"FT.CURSOR READ i {id} COUNT 500\" 0")
-            .ShouldContain($":120{string.Concat(Numbers.Where(n => n > third).Select(n => $" *2 $1 n $3 {n}"))} :0");
+            .ShouldContain($":120{string.Concat(Numbers.Where(n => n > 103).Select(n => $" *2 $1 n $3 {n}"))} :0");
     }
 
     [Fact]

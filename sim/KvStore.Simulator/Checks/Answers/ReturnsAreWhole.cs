@@ -209,8 +209,6 @@ internal sealed class ReturnsAreWhole(RunView view) : Invariant(view)
             Obstacle = held.Obstacle switch
             {
                 MergeObstacle.Flush when replica.Data.Flushes.OfAll != default => "a return was set aside after a flush",
-                MergeObstacle.OldProtocol when replica.Upgrades.Active < ProtocolVersion.LastingFaults =>
-                    "a return was set aside during an upgrade",
                 MergeObstacle.UnknownCutoff => "a return was set aside for lack of a cutoff",
                 _ => null,
             },

@@ -53,9 +53,7 @@ internal sealed class UpgradesAreSafe(RunView view) : Invariant(view)
 
     public override void OnLeft(string what, Machine machine, Replica left)
     {
-        var (own, required) = (left.Upgrades.Own, left.Upgrades.Item?.Required ?? ProtocolVersion.Oldest);
-        if (new RegistryUpdate(left.Incarnation, left.Status.Registry).SinceProtocol > required)
-            Fail($"{what}: the folder is open to protocol {required}, which cannot read its registry");
+        var own = left.Upgrades.Own;
         var key = (left.Status.ReplicaId, own.Cluster);
         if (own.Active < New && _using.Contains(key) && IsIntact(machine))
             Fail($"{what}: the active protocol has fallen to {own.Active}");

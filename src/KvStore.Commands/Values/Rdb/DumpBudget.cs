@@ -40,9 +40,6 @@ internal sealed class DumpBudget
     /// <summary>Also pays for what is spent, and throws if the node lacks that; null outside a node.</summary>
     public MemoryAccount? Account { get; init; }
 
-    /// <summary>Whether a JSON document keeps the digits that a double would round.</summary>
-    public bool AllowsExactNumbers { get; init; }
-
     /// <summary>The policy of a time series that has none of its own, for which Redis uses its default.</summary>
     public string DuplicatePolicy { get; init; } = "block";
 

@@ -21,9 +21,6 @@ internal abstract class ModuleValueType(byte kind, string typeName) : EncodedTyp
 
     public string TypeName => typeName;
 
-    /// <summary>The protocol from which all nodes know it. Its commands must have the same one.</summary>
-    public virtual byte SinceProtocol => ProtocolVersion.OneRedis;
-
     /// <summary>How the console shows a value.</summary>
     public abstract ModuleView View { get; }
 
@@ -35,11 +32,6 @@ internal abstract class ModuleValueType(byte kind, string typeName) : EncodedTyp
 
     /// <summary>Whether a member from a dump or a backup may be stored. Commands must bear any set of such.</summary>
     public abstract bool IsValid(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value);
-
-    /// <summary>Why the cluster cannot store the type yet; null if it can.</summary>
-    internal string? RefusalIn(ReplicaFacts replica) => replica.Protocol >= SinceProtocol
-        ? null
-        : $"ERR {View.Titles} need protocol {SinceProtocol}; upgrade all nodes, and lift protocol-limit";
 
     public override ReadOnlySpan<byte> EncodingOf(MemberList members, EncodingLimits limits) => "raw"u8;
 

@@ -85,8 +85,8 @@ internal sealed class CollectionTypes(ImmutableArray<CollectionType> builtIn, Im
     }
 
     /// <summary>Why the cluster cannot store this member of a module; null if it can.</summary>
-    internal string? RefusalOfKind(ReadOnlySpan<byte> member, ReplicaFacts replica) =>
-        OfMember(KeyType.Module, member) is ModuleValueType module
-            ? module.RefusalIn(replica)
+    internal string? RefusalOfKind(ReadOnlySpan<byte> member) =>
+        OfMember(KeyType.Module, member) is ModuleValueType
+            ? null
             : "ERR the value is of a type that this release does not have";
 }

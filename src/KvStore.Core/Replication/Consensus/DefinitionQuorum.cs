@@ -19,8 +19,6 @@ internal sealed class DefinitionQuorum(ReplicaContext context, Peers peers, Elec
 
     private bool IsStored => context.StoredDefinitions.Claimed == context.DefinitionsHash;
 
-    private bool MayAskPeers => context.Has(Capability.SyncedDefinitions);
-
     private IncarnationId Self => context.Identity.Incarnation;
 
     public Confirmation Begin(ConsistencyLevel level)
@@ -66,7 +64,7 @@ internal sealed class DefinitionQuorum(ReplicaContext context, Peers peers, Elec
         {
             if (voter.Incarnation == Self)
                 _questions[Self] = _asked;
-            else if (MayAskPeers)
+            else
                 context.Outbox.SendAtOnce(voter.Incarnation, _asked);
         }
     }
@@ -116,9 +114,6 @@ internal sealed class DefinitionQuorum(ReplicaContext context, Peers peers, Elec
 
     private bool HasConfirmed(RegisteredReplica voter, Confirmation confirmation)
     {
-        // An older build reports only in its status what it has, and not whether that is synced.
-        if (!MayAskPeers && peers.Find(voter.Incarnation) is { } peer)
-            return peer is { Ready: true, IsHeard: true } && peer.DefinitionsHash == context.DefinitionsHash;
         if (!_answers.TryGetValue(voter.ReplicaId, out var answer))
             return false;
         return answer.Registry == electorate.Registry && answer.Number >= confirmation.Number;

@@ -74,9 +74,7 @@ internal sealed partial class Electorate
     private bool HasWitnesses => new Voters(Voters.Count).MeetsEveryMajority(
         Voters.Count(v => _gathered.TryGetValue(v.ReplicaId, out var vote) && !vote.IsDamaged));
 
-    private bool HasNoSignOfLoss => context.Has(Capability.PooledRepairs)
-        && LastStored >= LastEntry
-        && !Others.Select(StatusOf).Any(HasGap);
+    private bool HasNoSignOfLoss => LastStored >= LastEntry && !Others.Select(StatusOf).Any(HasGap);
 
     // That peer closes its gap, or asks an operator.
     private bool HasDamagedPeerWithGap =>

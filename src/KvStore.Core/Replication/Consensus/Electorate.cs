@@ -88,7 +88,7 @@ internal sealed partial class Electorate(
 
     /// <summary>
     /// The hash of the registry that this replica knows, and would know after a power cut; 0 while that is another one.
-    /// Until it has a floor, replicas must share the setting too, as release 0.4.0 requires.
+    /// Until it has a floor, replicas must share the setting too.
     /// </summary>
     public ulong Registry => registrations.Synced.Hash == registrations.Registry.Hash
         ? ByteHash.Mix(registrations.Registry.Hash, HashSeed + (ulong)SharedLeastVoters)

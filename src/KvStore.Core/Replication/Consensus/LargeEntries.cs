@@ -1,5 +1,3 @@
-using KvStore.Core.Log;
-
 namespace KvStore.Core.Replication.Consensus;
 
 // Above 16 KiB, promises and repeated questions only name an entry by term and number. Above 256 KiB the commit names
@@ -7,8 +5,8 @@ namespace KvStore.Core.Replication.Consensus;
 // embedded, since its application may subscribe.
 
 /// <summary>
-/// Carries a large entry over each link once. Only the first <see cref="Accept"/> includes it, if it fits. Other
-/// messages name it, and a receiver that lacks it fetches it from the sender's tail.
+/// Carries a large entry over each link once. Only the first <see cref="Accept"/> includes it. Other messages
+/// name it, and a receiver that lacks it fetches it from the sender's tail.
 /// </summary>
 internal sealed class LargeEntries(ReplicaContext context, Peers peers, Tail tail)
 {
@@ -20,15 +18,14 @@ internal sealed class LargeEntries(ReplicaContext context, Peers peers, Tail tai
 
     // One for each peer, until its entry has not been named for a while.
     private readonly Dictionary<IncarnationId, Fetch> _fetches = [];
-    private readonly MutationParts _parts = new(context);
 
     private IncarnationId Self => context.Identity.Incarnation;
 
-    /// <summary>Sends a message to a peer, without its entry if that does not fit or may be there already.</summary>
+    /// <summary>Sends a message to a peer, without its entry if that is large and may be there already.</summary>
     public void Send(IncarnationId to, QuorumMessage message, bool isRepeat = false) =>
         context.Outbox.SendAtOnce(to, message switch
         {
-            Accept { Entry: { } entry } accept when IsOmitted(entry, isRepeat) =>
+            Accept { Entry: { } entry } accept when isRepeat && IsLarge(entry) =>
                 accept with { Entry = null, Omitted = new(entry.First, accept.Term) },
             Promise { Tail: { } own } promise when IsLarge(own.Entry) =>
                 promise with { Tail = null, Omitted = new(own.Entry.First, own.Term) },
@@ -55,7 +52,7 @@ internal sealed class LargeEntries(ReplicaContext context, Peers peers, Tail tai
     public QuorumMessage? Receive(QuorumMessage message) => message switch
     {
         TailRequest request => OnRequest(request),
-        TailPart part => OnPart(part),
+        TailEntry answer => OnAnswer(answer),
         { Omitted: { } name } => OnNamed(message, name),
         Accept { Entry: { } entry } when IsLarge(entry) => OnIncluded(message, entry),
         _ => message,
@@ -64,7 +61,6 @@ internal sealed class LargeEntries(ReplicaContext context, Peers peers, Tail tai
     /// <summary>Frees the entries that nobody needs any more.</summary>
     public void Tick()
     {
-        _parts.KeepOnly(tail.Proposal);
         foreach (var (peer, fetch) in _fetches)
         {
             // The messages that name the entry wait behind it, for as long as a slow link needs.
@@ -76,13 +72,7 @@ internal sealed class LargeEntries(ReplicaContext context, Peers peers, Tail tai
         }
     }
 
-    private bool Fits(Mutations entry) => context.FitsMessage(entry.Records.Length);
-
-    private bool IsLarge(Mutations entry) =>
-        !Fits(entry) || entry.Records.Length > context.Settings.MessageBytes / RepeatedDivisor;
-
-    // The first question carries the entry if it can. A repeated one carries only a small entry.
-    private bool IsOmitted(Mutations entry, bool isRepeat) => isRepeat ? IsLarge(entry) : !Fits(entry);
+    private bool IsLarge(Mutations entry) => entry.Records.Length > context.Settings.MessageBytes / RepeatedDivisor;
 
     private Mutations? OwnTail(EntryName name)
     {
@@ -122,33 +112,23 @@ internal sealed class LargeEntries(ReplicaContext context, Peers peers, Tail tai
 
     private QuorumMessage? OnRequest(TailRequest request)
     {
-        if (tail.Proposal is not { } own || own.Term != request.Term)
-            return null;
-        var answer = context.Has(Capability.WholeEntries) && request.From == own.Entry.First
-            ? new MutationsPart(own.Entry.First, own.Entry.Last, own.Entry)
-            : _parts.Find(own, request.From);
-        if (answer is not null)
-            context.Outbox.SendAtOnce(request.Replica, new TailPart(Self, request.Registry, own.Term, answer));
+        if (OwnTail(new(request.Number, request.Term)) is { } entry)
+            context.Outbox.SendAtOnce(request.Replica, new TailEntry(Self, request.Registry, request.Term, entry));
         return null;
     }
 
-    private QuorumMessage? OnPart(TailPart message)
+    private QuorumMessage? OnAnswer(TailEntry answer)
     {
-        var name = new EntryName(message.Part.First, message.Term);
-        if (FetchOf(message.Replica, name) is not { Whole: null } fetch
-            || !fetch.Parts.TryAdd(message.Part, LogFormat.MaxRecordBytes, out var whole))
+        if (FetchOf(answer.Replica, new(answer.Entry.First, answer.Term)) is not { Whole: null } fetch)
             return null;
-        (fetch.Whole, fetch.UsedAtMs) = (whole, context.ElapsedMs);
-        if (whole is not null)
-            return Complete(fetch.Waiting, whole);
-        Ask(fetch, name);
-        return null;
+        (fetch.Whole, fetch.UsedAtMs) = (answer.Entry, context.ElapsedMs);
+        return Complete(fetch.Waiting, answer.Entry);
     }
 
     private void Ask(Fetch fetch, EntryName name)
     {
         (fetch.AskedAtMs, fetch.Marker) = (context.ElapsedMs, default);
-        var request = new TailRequest(Self, fetch.Waiting.Registry, name.Term, name.Number + fetch.Parts.Count);
+        var request = new TailRequest(Self, fetch.Waiting.Registry, name.Term, name.Number);
         context.Outbox.SendAtOnce(fetch.Waiting.Replica, request);
     }
 
@@ -161,8 +141,6 @@ internal sealed class LargeEntries(ReplicaContext context, Peers peers, Tail tai
         public MarkerWait Marker;
 
         public EntryName Name => name;
-
-        public JoinedParts Parts { get; } = new();
 
         /// <summary>The last message that named the entry.</summary>
         public QuorumMessage Waiting { get; set; } = waiting;

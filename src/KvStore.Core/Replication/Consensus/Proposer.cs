@@ -238,8 +238,7 @@ internal sealed class Proposer(
         context.Counters.Rounds++;
         if (round.Entry is not { } entry)
             return;
-        var isPublished = entry.Records.Length <= context.Settings.MessageBytes
-            || !context.Has(Capability.LargeMessages) || MustPublish;
+        var isPublished = entry.Records.Length <= context.Settings.MessageBytes || MustPublish;
         stream.Commit(entry, isPublished, wasDrafted: round.OnCommitted is not null);
         if (!isPublished)
             SendToEach(term.Stamp, entry);

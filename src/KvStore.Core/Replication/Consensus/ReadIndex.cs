@@ -45,7 +45,7 @@ public sealed class ReadIndex
     public long Ended { get; private set; }
 
     /// <summary>False on the leader, and while the last question is overdue: reads then go to a round.</summary>
-    public bool IsAvailable => IsServingFollower && !IsGivenUp && _context.Has(Capability.FollowerReads);
+    public bool IsAvailable => IsServingFollower && !IsGivenUp;
 
     /// <summary>True if no question is in flight.</summary>
     public bool MayAsk => _open is null;

@@ -31,10 +31,7 @@ internal sealed class RenewedValues(ReplicaContext context, Peers peers, Content
             _fetches[holder] = fetch = new(entry, contents.Renewals.KeepAndListDropped(entry)) { Id = ++_lastRequest };
         if (fetch.Answered == fetch.Names.Count && HasBases(fetch))
             return true;
-        var peer = peers.Find(holder);
-        if (!MayRequestValues(peer))
-            return contents.Renewals.Bases.Keep(entry).Count == 0;
-        if (peer is not null && IsRequestDue(holder, fetch))
+        if (peers.Find(holder) is not null && IsRequestDue(holder, fetch))
             Ask(holder, fetch);
         return false;
     }
@@ -76,14 +73,6 @@ internal sealed class RenewedValues(ReplicaContext context, Peers peers, Content
 
     private static bool IsSame(Mutations one, Mutations other) =>
         one.First == other.First && one.Records.Span.SequenceEqual(other.Records.Span);
-
-    // The leader may use the protocol before this replica does, but not before every node has offered it.
-    private bool MayRequestValues(Peer? holder)
-    {
-        if (!Capability.RenewalsWithoutValues.IsIn(context.Protocol().Required))
-            return false;
-        return holder is null || Capability.RenewalsWithoutValues.IsIn(holder.Protocol.Offered);
-    }
 
     private bool IsRequestDue(IncarnationId holder, Fetch fetch)
     {

@@ -69,9 +69,6 @@ public sealed class Sequencer
     /// <summary>True once the draft has written.</summary>
     public bool HasWritten => _scope.DraftBytes > 0;
 
-    /// <summary>False if only the leader that drafted a change of definitions can apply it.</summary>
-    public bool CarriesDefinitions => _context.Has(Capability.DefinitionsInConsensus);
-
     private bool HasTerm => Term != VersionStamp.None;
 
     /// <summary>Counts the voters that are alive, and finds the leader that a majority follows.</summary>
@@ -120,8 +117,7 @@ public sealed class Sequencer
     public void AddDefinitions(DefinitionSet before)
     {
         var changes = _stream.Definitions.Current.ChangesSince(before);
-        if (CarriesDefinitions)
-            _scope.Add(EntryRecord.OfReceipt(_writes.NextStamp(), DefinitionRecord.Encode(changes)));
+        _scope.Add(EntryRecord.OfReceipt(_writes.NextStamp(), DefinitionRecord.Encode(changes)));
     }
 
     /// <summary>
@@ -137,8 +133,7 @@ public sealed class Sequencer
     {
         if (receipts is { } bytes)
             _scope.Add(EntryRecord.OfReceipt(_writes.NextStamp(), bytes.Span));
-        if (_stream.Definitions.EndDraft() is { } changes && !CarriesDefinitions)
-            onCommitted = CommitOf(changes) + onCommitted;
+        _stream.Definitions.EndDraft();
         var round = _proposer.Propose(_scope.EndDraft(Committed + 1), onCommitted, asksAll);
         _proposer.Settle();
         return round;
@@ -188,9 +183,6 @@ public sealed class Sequencer
             return "is still waiting for a majority to store its term";
         return _writes.MayStamp ? "is busy with earlier requests" : "is waiting for its disk";
     }
-
-    private Action<Mutations> CommitOf(DefinitionSet changes) =>
-        _ => _stream.Definitions.Commit(changes, isLeader: true);
 
     // At level all, a round that a majority has committed still waits for the others.
     private IEnumerable<RegisteredReplica> Answering(ConsistencyLevel level)

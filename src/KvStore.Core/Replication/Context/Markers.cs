@@ -34,8 +34,7 @@ public sealed class Markers
             wait = new(node, _last + 1, nowMs);
         var known = _nodes.GetValueOrDefault(node);
         if (known.Echoed >= wait.Number
-            || (nowMs - wait.SinceMs >= _context.Settings.SilenceMs && !IsTransferring(node))
-            || !_context.Has(Capability.Markers))
+            || (nowMs - wait.SinceMs >= _context.Settings.SilenceMs && !IsTransferring(node)))
         {
             wait = default;
             return true;

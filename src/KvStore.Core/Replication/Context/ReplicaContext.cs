@@ -145,19 +145,12 @@ internal sealed class ReplicaContext
 
     /// <summary>The most bytes that are logged and applied as one, with room for the longest value.</summary>
     public int LongestAtomicBytes =>
-        Settings.LongestBytes.Value > WriteLimits.DefaultValueBytes && Has(Capability.LongValues)
+        Settings.LongestBytes.Value > WriteLimits.DefaultValueBytes
             ? Math.Max(Settings.LongestAtomicBytes, Settings.LongestBytes.Value + WriteLimits.DefaultValueBytes)
             : Settings.LongestAtomicBytes;
 
     /// <summary>The protocol versions that statuses and heartbeats report.</summary>
     public ProtocolReport Protocol() => StoredProtocol.Report;
-
-    /// <summary>Whether the active protocol has a capability.</summary>
-    public bool Has(Capability capability) => capability.IsIn(ActiveProtocol);
-
-    /// <summary>Whether records may be one message. From protocol 16 on, the owner carries any size.</summary>
-    public bool FitsMessage(int recordBytes) =>
-        recordBytes <= Settings.LongestMessageBytes || Has(Capability.LargeMessages);
 
     public void Advance(long wallMs, long monotonicMs)
     {

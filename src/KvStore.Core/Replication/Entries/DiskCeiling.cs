@@ -144,12 +144,12 @@ public sealed class DiskCeiling
     {
         if (DataBytes <= givenBytes + (givenBytes / MarginPart))
             return givenBytes;
-        var isKnownToPeers = _context.Stage.IsServing && _context.Has(Capability.DiskCeilings);
+        var isKnownToPeers = _context.Stage.IsServing;
         var hasFallen = givenBytes < GivenBytes;
         return isKnownToPeers && !hasFallen ? GivenBytes : 0;
     }
 
-    // Without reports from a majority, as before protocol 20, this replica can speak only for itself.
+    // Without reports from a majority, this replica can speak only for itself.
     private Bound LeftToMajority(HealthTracker health)
     {
         var rooms = new List<Bound>();

@@ -110,7 +110,7 @@ internal sealed class LoadLimit(ReplicaContext context, Keyspace keyspace, Capac
             return;
         }
         peer.StoppedLoadingMs = context.ElapsedMs;
-        if (context.Stage.IsServing && context.ActiveProtocol >= size.SinceProtocol)
+        if (context.Stage.IsServing)
             context.Outbox.SendAtOnce(peer.Replica, OwnSize());
     }
 
@@ -150,13 +150,13 @@ internal sealed class LoadLimit(ReplicaContext context, Keyspace keyspace, Capac
 
     private void AskPeers()
     {
-        if (context.ElapsedMs < _askAtMs || !context.Has(Capability.DataSizes))
+        if (context.ElapsedMs < _askAtMs)
             return;
         _askAtMs = context.ElapsedMs + context.Settings.StatusIntervalMs;
         context.Outbox.BroadcastAtOnce(OwnSize());
     }
 
-    // Peers that do not answer, as before protocol 20, still report their number of entries.
+    // Peers that do not answer still report their number of entries.
     private long? GuessGroupBytes(Peers peers)
     {
         if (context.ElapsedMs - _stoppedMs < context.Times.TimeoutMs)

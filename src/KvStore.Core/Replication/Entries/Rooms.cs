@@ -22,10 +22,8 @@ internal sealed class Rooms(ReplicaContext context)
     private long _ownDiskBytes;
     private RoomsItem _logged = new(0, []);
 
-    /// <summary>The item for a snapshot; null before protocol 20.</summary>
-    public RoomsItem? Item => MayLog ? new(_ownDiskBytes, [.. _peers.Values]) : null;
-
-    private bool MayLog => context.Settings.Durable && context.Has(Capability.LoggedRooms);
+    /// <summary>The item for a snapshot; null without a log.</summary>
+    public RoomsItem? Item => context.Settings.Durable ? new(_ownDiskBytes, [.. _peers.Values]) : null;
 
     public void Restore(RoomsItem item)
     {
@@ -72,7 +70,7 @@ internal sealed class Rooms(ReplicaContext context)
 
     public void LogChange()
     {
-        if (!context.Stage.IsServing || !MayLog || IsLogged())
+        if (!context.Stage.IsServing || !context.Settings.Durable || IsLogged())
             return;
         _logged = Item!;
         context.Outbox.Persist(_logged);

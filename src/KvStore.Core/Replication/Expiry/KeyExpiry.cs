@@ -48,11 +48,8 @@ internal sealed class KeyExpiry(ReplicaContext context, Keyspace keyspace)
     [
         .. _expired.Select(static bound => new ExpiredItem(bound)),
         .. Final.Bounds.Select(static bound => new FinalExpiryItem(bound)),
-        .. StorableStep is { } step ? [step] : Array.Empty<LogItem>(),
+        .. context.Time.HeldStep is { } step ? [step] : Array.Empty<LogItem>(),
     ];
-
-    private ClockStepItem? StorableStep =>
-        context.Time.HeldStep is { } step && context.Has(Capability.LoggedClockSteps) ? step : null;
 
     /// <inheritdoc cref="NodeClock.StartOf"/>
     public long StartOf(long timeToLiveMs)
@@ -64,7 +61,7 @@ internal sealed class KeyExpiry(ReplicaContext context, Keyspace keyspace)
     /// <summary>Logs a step that is held, since a restart that followed it would expire new keys early.</summary>
     public void LogStep()
     {
-        var step = StorableStep;
+        var step = context.Time.HeldStep;
         if (step is not null && step != _loggedStep)
             context.Outbox.Persist(step);
         _loggedStep = step;

@@ -36,8 +36,6 @@ internal sealed class RenewalHistory(ReplicaContext context, Keyspace keyspace, 
 
     private bool IsNeeded => context.Stage.IsComplete && context.Registry.Entries.Count > 1;
 
-    private bool MayLog => context.Has(Capability.LoggedRenewals);
-
     public static ulong HashOf(ReadOnlySpan<byte> name) => ContentHash.OfValue(name);
 
     /// <summary>Precedes this replica's write of a key's or field's deadline entry, outside a rewrite.</summary>
@@ -86,8 +84,7 @@ internal sealed class RenewalHistory(ReplicaContext context, Keyspace keyspace, 
         }
         if (_unloggedDrops < NotesPerItem)
             return;
-        if (MayLog)
-            context.Outbox.Persist(new RenewalsItem(new(_replicated), []));
+        context.Outbox.Persist(new RenewalsItem(new(_replicated), []));
         _replicated.Clear();
         _unloggedDrops = 0;
         if (_notes.Capacity > MaxConsecutiveNotes && _notes.Count < MaxConsecutiveNotes)
@@ -173,7 +170,7 @@ internal sealed class RenewalHistory(ReplicaContext context, Keyspace keyspace, 
 
     private void Log(IEnumerable<RenewalNote> notes) => ItemsOf(notes).ForEach(item => context.Outbox.Persist(item));
 
-    private List<LogItem> ItemsOf(IEnumerable<RenewalNote> notes) => MayLog && context.Settings.Durable
+    private List<LogItem> ItemsOf(IEnumerable<RenewalNote> notes) => context.Settings.Durable
         ? [.. notes.Chunk(NotesPerItem).Select(static page => new RenewalsItem(VersionVector.Empty, page))]
         : [];
 

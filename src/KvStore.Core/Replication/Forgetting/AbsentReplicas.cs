@@ -35,10 +35,8 @@ internal sealed class AbsentReplicas
     private readonly Origins _origins;
     private readonly TombstoneBudget _tombstones;
     private readonly Quorum _quorum;
-    private readonly Registrar _registrar;
     private readonly StatusRelay _relay;
     private readonly Absences _absences;
-    private readonly UnsettledVotes _unsettled;
     private readonly WaitBudgets _budgets;
 
     // Bounded by the registry.
@@ -47,20 +45,17 @@ internal sealed class AbsentReplicas
 
     public AbsentReplicas(
         ReplicaContext context, Peers peers, Origins origins, TombstoneBudget tombstones, Quorum quorum,
-        Registrar registrar, StatusRelay relay, Groups groups)
+        StatusRelay relay, Groups groups)
     {
         (_context, _peers, _origins, _tombstones) = (context, peers, origins, tombstones);
-        (_quorum, _registrar, _relay) = (quorum, registrar, relay);
+        (_quorum, _relay) = (quorum, relay);
         _absences = new(context, peers.Registrations, peers, origins, tombstones);
-        _unsettled = new(context, peers.Registrations);
-        _budgets = new(context, peers, tombstones, groups, _absences, _unsettled);
+        _budgets = new(context, peers, tombstones, groups, _absences);
     }
 
     private ReplicaRegistry Registry => _peers.Registry;
 
     private Electorate Electorate => _quorum.Electorate;
-
-    private bool UsesConsensus => _context.Has(Capability.ForgettingByConsensus);
 
     private long VoteLifetimeMs => _context.Times.TimeoutMs;
 
@@ -80,14 +75,10 @@ internal sealed class AbsentReplicas
             return;
         _checkedMs = _context.ElapsedMs;
         Measure(passedMs);
-        _unsettled.Settle();
         if (MayVote())
             Vote();
         RemoveExpiredVotes();
-        if (UsesConsensus)
-            ForgetByConsensus();
-        else if (MayVote())
-            ForgetWithoutConsensus();
+        _quorum.Decide(RegistryWithoutOutvoted());
     }
 
     private void Measure(long passedMs)
@@ -107,7 +98,7 @@ internal sealed class AbsentReplicas
         // The operator has turned automatic forgetting off.
         if (_context.Settings.ForgetAfterMs <= 0)
             return false;
-        return _context.Has(Capability.AutomaticForgetting) && Electorate.MayVote(Electorate.Registry);
+        return Electorate.MayVote(Electorate.Registry);
     }
 
     private bool IsMajority(int voters) => Electorate.Total.IsMajority(voters);
@@ -119,41 +110,17 @@ internal sealed class AbsentReplicas
             return;
         var vote = new ForgetVote(_context.Identity.Incarnation, Electorate.Registry, overdue);
         OnVote(vote);
-        var listeners = Registry.Current.Where(IsListener).ToList();
-        if (!UsesConsensus)
-            _unsettled.Add(overdue, listeners.Select(static e => e.ReplicaId));
-        foreach (var listener in listeners)
-            _context.Outbox.SendAtOnce(listener.Incarnation, vote);
+        if (Registry.Current.FirstOrDefault(IsRemoteLeader) is { } leader)
+            _context.Outbox.SendAtOnce(leader.Incarnation, vote);
     }
 
-    // Whether this replica sends its votes to another. With consensus only the leader counts them.
-    private bool IsListener(RegisteredReplica entry)
-    {
-        if (entry.Incarnation == _context.Identity.Incarnation)
-            return false;
-        if (!_absences.IsHeard(entry.ReplicaId))
-            return false;
-        return UsesConsensus ? entry.Incarnation == _context.Leader.Leader : entry.Votes;
-    }
+    private bool IsRemoteLeader(RegisteredReplica entry) => entry.Incarnation == _context.Leader.Leader
+        && entry.Incarnation != _context.Identity.Incarnation && _absences.IsHeard(entry.ReplicaId);
 
     private void RemoveExpiredVotes()
     {
         foreach (var voter in _votes.Keys.Where(id => _votes[id].UntilMs < _context.ElapsedMs))
             _votes.Remove(voter);
-    }
-
-    private void ForgetByConsensus()
-    {
-        // This applies to a learner too, since it may take a vote before the decision is committed.
-        var keepsVote = Registry.Current.All(static entry => entry.Durable);
-        _quorum.Decide(RegistryWithout(Outvoted(), keepsVote));
-    }
-
-    // Before protocol 16, each voter acts on a majority by itself, but only if its own budget is spent too.
-    private void ForgetWithoutConsensus()
-    {
-        if (RegistryWithout(Outvoted().Where(_budgets.IsOverdue), keepsVote: false) is { } changed)
-            _registrar.Announce(changed);
     }
 
     // The other replicas that a majority has voted to forget, under the registry that this one knows.
@@ -165,10 +132,12 @@ internal sealed class AbsentReplicas
             .Where(e => IsMajority(votes.Count(cast => cast.Absent.Contains(e.ReplicaId))));
     }
 
-    // The registry in which these replicas are forgotten; null if there are none.
-    private ReplicaRegistry? RegistryWithout(IEnumerable<RegisteredReplica> replicas, bool keepsVote)
+    // Null if there are none.
+    private ReplicaRegistry? RegistryWithoutOutvoted()
     {
-        var entries = replicas.Select(e => e with { KeepsVote = keepsVote }).ToList();
+        // This applies to a learner too, since it may take a vote before the decision is committed.
+        var keepsVote = Registry.Current.All(static entry => entry.Durable);
+        var entries = Outvoted().Select(e => e with { KeepsVote = keepsVote }).ToList();
         return entries.Count > 0 ? entries.Aggregate(Registry, _origins.CutOff) : null;
     }
 }

@@ -5,12 +5,7 @@ namespace KvStore.Core.Replication.Forgetting;
 /// up: the collection of tombstones, a replacement, or a move of slots.
 /// </summary>
 internal sealed class WaitBudgets(
-    ReplicaContext context,
-    Peers peers,
-    TombstoneBudget tombstones,
-    Groups groups,
-    Absences absences,
-    UnsettledVotes unsettled)
+    ReplicaContext context, Peers peers, TombstoneBudget tombstones, Groups groups, Absences absences)
 {
     /// <summary>Long enough for a reboot or a repair, after which a copy to another node would be wasted.</summary>
     private const long ReplaceAfterMs = TimeSpan.MillisecondsPerHour;
@@ -38,9 +33,6 @@ internal sealed class WaitBudgets(
     {
         if (IsSuperseded(entry))
             return true;
-        // A vote against it could make two sides forget each other.
-        if (unsettled.MayHaveActed(entry.ReplicaId))
-            return false;
         if (absences.SilentMs(entry.ReplicaId) >= context.Settings.ForgetAfterMs)
             return true;
         return HoldsUpCollection(entry) || HoldsUpReplacement(entry) || HoldsUpSlots(entry);
@@ -80,12 +72,8 @@ internal sealed class WaitBudgets(
         return slots[group].Owned != slots[group].Target || slots.Move?.DroppedBy == group;
     }
 
-    // Before forgetting goes through consensus, only silence counts as absence.
-    private long AbsentMs(RegisteredReplica entry)
-    {
-        var stalledMs = context.Has(Capability.ForgettingByConsensus) ? absences.StalledMs(entry.ReplicaId) : 0;
-        return Math.Max(absences.SilentMs(entry.ReplicaId), stalledMs);
-    }
+    private long AbsentMs(RegisteredReplica entry) =>
+        Math.Max(absences.SilentMs(entry.ReplicaId), absences.StalledMs(entry.ReplicaId));
 
     private long PatienceMs(RegisteredReplica entry)
     {

@@ -143,8 +143,6 @@ public sealed class Disks
 
     private void Report()
     {
-        if (_context.ActiveProtocol < Own.SinceProtocol)
-            return;
         _nextReportMs = _context.ElapsedMs + IntervalMs;
         _context.Outbox.BroadcastAtOnce(Own);
     }

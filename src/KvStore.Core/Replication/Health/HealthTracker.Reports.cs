@@ -6,16 +6,8 @@ public sealed partial class HealthTracker
     private (Reach Reach, IncarnationId[] Voters, long AtMs) _sent = (default, [], 0);
     private long _backlogMs;
 
-    /// <summary>True while this replica exchanges reach reports.</summary>
-    internal bool IsProbing => _context.Has(Capability.ReachReports) && _context.Stage switch
-    {
-        { IsServing: true } => true,
-        { State: LifecycleState.CatchingUp } => ProbesEarly,
-        _ => false,
-    };
-
-    // A replica that probes while it catches up knows a sick leader by the time that it serves.
-    private bool ProbesEarly => _context.Has(Capability.HealthVerdicts);
+    /// <summary>True while it exchanges reach reports. It begins early, so that it knows a sick leader.</summary>
+    internal bool IsProbing => _context.Stage.HasHistory;
 
     /// <summary>Sends the reports that are due at this tick. The group learns of a change sooner.</summary>
     internal void Report(Reach reach, IncarnationId[] voters)
@@ -64,17 +56,12 @@ public sealed partial class HealthTracker
         node.OnReport(report);
         // The first echo completes the node's round trip, so it does not wait for the regular report.
         var isFirstEcho = !hadEcho && trips.EchoMs != 0;
-        if (isFirstEcho || report.Verdict is { AsksForReport: true })
+        if (isFirstEcho || report.Verdict.AsksForReport)
             Send(node);
     }
 
     /// <summary>The counterpart of <see cref="IsProbing"/> for a peer.</summary>
-    private bool AnswersReports(ReplicaStatus status) => status switch
-    {
-        { Ready: true } => true,
-        { Complete: true } => ProbesEarly,
-        _ => false,
-    };
+    private static bool AnswersReports(ReplicaStatus status) => status.Ready || status.Complete;
 
     private void Probe(PeerHealth node, bool serves, ProtocolReport protocol)
     {
@@ -89,16 +76,10 @@ public sealed partial class HealthTracker
             Send(node);
     }
 
-    private bool CanProbe(ProtocolReport theirs)
-    {
-        if (!IsProbing)
-            return false;
-        return Capability.ReachReports.IsIn(theirs.Active) && theirs.Cluster == _context.Protocol().Cluster;
-    }
+    private bool CanProbe(ProtocolReport theirs) => IsProbing && theirs.Cluster == _context.Protocol().Cluster;
 
     // Two lost reports in a row are common on a bad link, and must not look like silence.
-    private bool AsksForReport(PeerHealth node) =>
-        _context.Has(Capability.ReportRequests) && node.Trips is { IsReportOverdue: true };
+    private static bool AsksForReport(PeerHealth node) => node.Trips is { IsReportOverdue: true };
 
     private void Send(PeerHealth node)
     {
@@ -112,7 +93,7 @@ public sealed partial class HealthTracker
             WriteBytes = WriteBytes,
             AsksForReport = AsksForReport(node),
         };
-        var report = trips.Next(_sent.Reach, _sent.Voters, verdict.For(_context.ActiveProtocol));
+        var report = trips.Next(_sent.Reach, _sent.Voters, verdict);
         _context.Outbox.SendWithoutData(node.Node, report);
     }
 }

@@ -245,7 +245,7 @@ public sealed partial class HealthTracker
             return HealthState.Absent;
         // A link is good if neither of its ends says that the other lags.
         var goodLinks = answering
-            .Count(static node => !node.Lags && node.Report!.Verdict is not { ReceiverLags: true });
+            .Count(static node => !node.Lags && !node.Report!.Verdict.ReceiverLags);
         if (goodLinks < Needed || Disks.Own.IsFault)
             return HealthState.Lagging;
         return HealthState.Healthy;

@@ -5,10 +5,8 @@ public sealed partial class PeerHealth
 {
     internal void OnStatus(ReplicaStatus status, bool serves)
     {
-        // After a long turn, a node of release 0.4.0 has heard nobody although its network works.
-        var wasBusy = _busySignals > 0 && !Capability.HealthVerdicts.IsIn(status.Protocol.Newest);
-        _isDeaf = !wasBusy && status.Unheard.Contains(_context.Identity.Incarnation);
-        (_statusMs, _servesThisDatabase) = (_context.ElapsedMs, serves);
+        _isDeaf = status.Unheard.Contains(_context.Identity.Incarnation);
+        _statusMs = _context.ElapsedMs;
         IsEligible = serves && status.Leader.IsEligible;
     }
 
@@ -57,8 +55,7 @@ public sealed partial class PeerHealth
         // A node that the cluster has removed returns with its status or heartbeat, which names its group.
         if (Member is not null)
             OnSignOfLife();
-        // Protocol 16 sends no verdict, so any delay of such a node may be due to work.
-        if (report.Verdict is not { SenderIsBusy: false })
+        if (report.Verdict.SenderIsBusy)
             _work.Note();
         if (Trips is { IsConfirmed: true, Last: { } last, GapMs: var gapMs })
             JudgeArrival(report.Sequence, last.Sequence, gapMs);

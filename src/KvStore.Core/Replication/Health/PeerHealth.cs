@@ -64,7 +64,6 @@ public sealed partial class PeerHealth
     private int _busySignals;
     private bool _isDeaf;
     private bool _serves;
-    private bool _servesThisDatabase;
     private bool _hasStopped;
     private bool _isOnlyParted;
 
@@ -169,7 +168,7 @@ public sealed partial class PeerHealth
     /// <summary>True if its last status offered to lead this database.</summary>
     internal bool IsEligible { get; private set; }
 
-    /// <summary>The exchange of reports; null while either node has no keyspace, and before protocol 16.</summary>
+    /// <summary>The exchange of reports; null while either node has no keyspace.</summary>
     internal RoundTrips? Exchange { get; private set; }
 
     /// <summary>That exchange if the node serves. One that catches up is answered, but not judged.</summary>
@@ -206,7 +205,7 @@ public sealed partial class PeerHealth
 
     private bool HasDiskFault => IsStuck || Disk is { IsFault: true };
 
-    private long BacklogMs => Report?.Verdict?.BacklogMs ?? 0;
+    private long BacklogMs => Report?.Verdict.BacklogMs ?? 0;
 
     /// <summary>Whether it serves in this group, can log, and has completed a round trip within a time.</summary>
     internal bool IsInContact(long withinMs)
@@ -216,11 +215,6 @@ public sealed partial class PeerHealth
         // It cannot log another write, however recently it has answered.
         if (_hasStopped || IsStuck)
             return false;
-        if (_context.Has(Capability.ReachReports))
-            return _context.ElapsedMs - Trips?.ConfirmedAtMs < withinMs;
-        // Without reports, a status stands for a round trip, unless it says that this replica is not heard.
-        if (_isDeaf)
-            return false;
-        return _servesThisDatabase && StatusAgeMs < withinMs;
+        return _context.ElapsedMs - Trips?.ConfirmedAtMs < withinMs;
     }
 }

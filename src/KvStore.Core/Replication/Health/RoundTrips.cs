@@ -78,10 +78,7 @@ internal sealed class RoundTrips(ReplicaContext context, IncarnationId node)
     public ReachReport Next(Reach reach, IncarnationId[] voters, HealthVerdict verdict)
     {
         ToldLags = verdict.ReceiverLags;
-        return new(context.Identity.Incarnation, node, ++_sequence, NowMs, EchoMs, reach, voters)
-        {
-            Verdict = context.Has(Capability.HealthVerdicts) ? verdict : null,
-        };
+        return new(context.Identity.Incarnation, node, ++_sequence, NowMs, EchoMs, reach, voters) { Verdict = verdict };
     }
 
     public void Receive(ReachReport report)

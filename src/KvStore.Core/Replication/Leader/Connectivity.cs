@@ -2,7 +2,7 @@ namespace KvStore.Core.Replication.Leader;
 
 /// <summary>
 /// Derives from the health records whom this replica would serve as the leader, and reads the same from its peers'
-/// reports. Before protocol 16 there are no reports, and it has no effect on the election.
+/// reports.
 /// </summary>
 internal sealed class Connectivity(ReplicaContext context, Peers peers)
 {

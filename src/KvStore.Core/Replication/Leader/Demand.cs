@@ -62,8 +62,6 @@ internal sealed class Demand(ReplicaContext context, Peers peers)
 
     private void ReportOwnRate()
     {
-        if (!context.Has(Capability.ClientLoads))
-            return;
         // The leader counts a node that sends no report as idle.
         if (_ownRate == 0)
             return;

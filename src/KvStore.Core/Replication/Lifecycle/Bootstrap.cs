@@ -253,6 +253,7 @@ internal sealed class Bootstrap(
         {
             rollback.Cancel();
             registrar.BeginGeneration();
+            context.StoredProtocol.Found();
             definitions.Found();
         }
         BecomeReady();

@@ -65,8 +65,7 @@ internal sealed class Disputes(
     }
 
     // Otherwise the registries merge in the end, and a forgetting is final.
-    private static bool CanDropRegistry(Peer peer) =>
-        peer is { Divergence.IsFork: true } && Capability.Disputes.IsIn(peer.Protocol.Newest);
+    private static bool CanDropRegistry(Peer peer) => peer is { Divergence.IsFork: true };
 
     private bool MayHaveForgottenSelf(Peer peer)
     {

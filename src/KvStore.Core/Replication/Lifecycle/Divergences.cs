@@ -65,7 +65,6 @@ internal sealed class Divergences
     {
         RegistryUpdate update => _gate.MayMerge(update),
         Mutations mutations => !HasDiverged(mutations.Sender),
-        MutationsPart part => !HasDiverged(part.Part.Sender),
         BackfillRequest request => !HasDiverged(request.Replica),
         QuorumMessage vote => !HasDiverged(vote.Replica),
         _ => true,

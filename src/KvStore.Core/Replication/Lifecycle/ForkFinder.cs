@@ -115,8 +115,7 @@ internal sealed class ForkFinder(ReplicaContext context, Peers peers, Origins or
         if (FindLater(own, starts.Append(last)) is > 0 and var number)
         {
             Report(peer.ReplicaId, peer.Name, number);
-            if (context.Has(Capability.ForkNotices))
-                Separate(peer, new(Self, peer.ReplicaId, number) { IsLater = true });
+            Separate(peer, new(Self, peer.ReplicaId, number) { IsLater = true });
             return;
         }
         var notice = _notices.Find(n => (n.Replica, n.Abandoned) == (peer.ReplicaId, Self));
@@ -127,12 +126,8 @@ internal sealed class ForkFinder(ReplicaContext context, Peers peers, Origins or
         }
     }
 
-    // Release 0.4.0 would discard its data after any notice.
-    private void Send(Peer peer, long number)
-    {
-        if (Capability.Disputes.IsIn(peer.Protocol.Newest) && context.Has(Capability.ForkNotices))
-            context.Outbox.SendAtOnce(peer.Replica, new ForkNotice(Self, peer.ReplicaId, number));
-    }
+    private void Send(Peer peer, long number) =>
+        context.Outbox.SendAtOnce(peer.Replica, new ForkNotice(Self, peer.ReplicaId, number));
 
     private void Report(ReplicaId replica, string name, long number)
     {

@@ -13,7 +13,7 @@ internal sealed class TermExchange(ReplicaContext context, Peers peers, Origins 
     {
         get
         {
-            if (!context.Stage.HasHistory || !context.Has(Capability.TermHistories))
+            if (!context.Stage.HasHistory)
                 return null;
             return origins.Find(CommitOrigin) is { Applied: > 0 } commits ? commits : null;
         }
@@ -54,7 +54,7 @@ internal sealed class TermExchange(ReplicaContext context, Peers peers, Origins 
         if (context.Stage.IsComplete)
             return;
         // Peers that already have its registry believe its first complete status.
-        if (last > 0 && context.Has(Capability.TermHistories))
+        if (last > 0)
             context.Outbox.BroadcastAtOnce(new TermHistory(context.Identity.Incarnation, [.. commits.Terms.All]));
     }
 
@@ -70,8 +70,8 @@ internal sealed class TermExchange(ReplicaContext context, Peers peers, Origins 
             return true;
         if (peer.Terms.AreCurrent)
             return false;
-        // Neither a loading peer nor an old one sends its terms.
-        if (!status.Complete || !Capability.TermHistories.IsIn(status.Protocol.Active))
+        // A loading peer does not send its terms.
+        if (!status.Complete)
             return false;
         // A history that ends with the same commit is the same.
         return status.Applied[CommitOrigin] is { Number: > 0 } last && last != own;

@@ -35,7 +35,7 @@ internal sealed class VoterSetting(ReplicaContext context, Peers peers, Tail tai
         var (floor, version) = registry.Floor;
         if (floor == 0)
             context.OwnSeeds = IsNewDatabase ? OwnSeeds : 0;
-        if (!ServesAsVoter || !context.Has(Capability.VoterFloor))
+        if (!ServesAsVoter)
             return null;
         if (floor == 0)
             return registry.WithFloor(new VoterFloor(context.LeastVoters, Version: 1));

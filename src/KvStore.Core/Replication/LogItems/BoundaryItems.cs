@@ -3,7 +3,7 @@ using KvStore.Core.Binary;
 namespace KvStore.Core.Replication.LogItems;
 
 /// <summary>
-/// The boundaries that a replica knows. They merge with those of earlier items. Since protocol 20.
+/// The boundaries that a replica knows. They merge with those of earlier items.
 /// <code>
 ///   item      count:4 boundary*
 ///   boundary  origin:8 round:8 phase:1 number:8 clock:8 time:8 witnesses
@@ -51,7 +51,7 @@ public sealed record BoundariesItem(IReadOnlyList<Boundary> Boundaries) : LogIte
 
 /// <summary>
 /// A step in dropping an origin's writes beyond its boundary. The entries that replace them follow as an
-/// <see cref="EntriesItem"/>. Since protocol 20.
+/// <see cref="EntriesItem"/>.
 /// <code>item  origin:8 number:8 clock:8 is-last:1 count:4 name-block*</code>
 /// </summary>
 /// <param name="Origin">The origin.</param>

@@ -42,7 +42,7 @@ public record FlushVersionItem(VersionStamp Version) : LogItem
         flush.Database is { } only ? new DatabaseFlushItem(flush.Version, only) : new FlushVersionItem(flush.Version);
 }
 
-/// <summary>The flush version of one database is at least this. Since protocol 20.</summary>
+/// <summary>The flush version of one database is at least this.</summary>
 public sealed record DatabaseFlushItem(VersionStamp Version, int Database) : FlushVersionItem(Version)
 {
     /// <inheritdoc/>
@@ -65,22 +65,22 @@ public sealed record BeyondItem(IncarnationId Origin, long First, long Last, ulo
 /// <summary>No version above this has left the node before a greater clock reservation was synced.</summary>
 public sealed record ClockReservationItem(ulong Clock) : LogItem;
 
-/// <summary>A step forward of the wall clock that is not followed yet. Since protocol 16.</summary>
+/// <summary>A step forward of the wall clock that is not followed yet.</summary>
 /// <param name="StepMs">Its size.</param>
 /// <param name="UntilMs">No node follows it before this Unix time, counted without the step.</param>
 public sealed record ClockStepItem(long StepMs, long UntilMs) : LogItem;
 
-/// <summary>A time marker: the items up to the next one were logged from this time on. Since protocol 17.</summary>
+/// <summary>A time marker: the items up to the next one were logged from this time on.</summary>
 public sealed record TimeItem(long UnixMs) : LogItem;
 
-/// <summary>Tells the history of a flush whose mutations do not identify it. Since protocol 17.</summary>
+/// <summary>Tells the history of a flush whose mutations do not identify it.</summary>
 /// <param name="First">The version of its first mutation, which follows in the log unless it was undone.</param>
 /// <param name="Database">Null for all.</param>
 public sealed record FlushMarkerItem(VersionStamp First, int? Database) : LogItem;
 
 /// <summary>
 /// No client is told of a mutation of <paramref name="Origin"/> above <paramref name="After"/> before one of the
-/// <paramref name="Witnesses"/> has it. Without witnesses, it ends the earlier item's promise. Since protocol 19.
+/// <paramref name="Witnesses"/> has it. Without witnesses, it ends the earlier item's promise.
 /// </summary>
 public sealed record CopyWaitItem(IncarnationId Origin, long After, IReadOnlyCollection<IncarnationId> Witnesses)
     : LogItem;
@@ -137,7 +137,7 @@ public sealed record UsersItem(ReadOnlyMemory<byte> State) : LogItem
     internal DefinitionSet ApplyTo(DefinitionSet set) => set.WithHead(DefinitionSet.Decode(State));
 }
 
-/// <summary>Indexes and aliases of a split <see cref="DefinitionSet"/>. Since protocol 17.</summary>
+/// <summary>Indexes and aliases of a split <see cref="DefinitionSet"/>.</summary>
 /// <param name="Indexes">Their last changes.</param>
 /// <param name="IsWhole">True if they replace the earlier ones; false if they are merged.</param>
 public sealed record IndexesItem(IndexTree Indexes, bool IsWhole) : LogItem
@@ -155,6 +155,6 @@ public sealed record SlotMapItem(SlotMap Map, MapVote Vote) : LogItem;
 /// <param name="Active">The active version of that cluster.</param>
 public sealed record ProtocolItem(byte Required, ulong Cluster, byte Active) : LogItem
 {
-    /// <summary>The version that is known to be active in a cluster.</summary>
-    public byte ActiveIn(ulong cluster) => cluster == Cluster ? Active : ProtocolVersion.Oldest;
+    /// <summary>The version that is known to be active in a cluster; 0 for none that this build speaks.</summary>
+    public byte ActiveIn(ulong cluster) => cluster == Cluster && Active >= ProtocolVersion.Oldest ? Active : default;
 }

@@ -13,7 +13,7 @@ namespace KvStore.Core.Replication.LogItems;
 public readonly record struct RenewalNote(ulong NameHash, VersionStamp Version, VersionStamp Replaced, long DeadlineMs);
 
 /// <summary>
-/// The changes to the history of renewals that a replay cannot derive from mutations. Since protocol 17.
+/// The changes to the history of renewals that a replay cannot derive from mutations.
 /// <code>
 ///   item  vector count:4 note*
 ///   note  name-hash:8 version:16 replaced:16 deadline-ms:8

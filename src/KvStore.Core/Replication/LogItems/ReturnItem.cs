@@ -27,11 +27,8 @@ public enum MergeObstacle : byte
     /// <summary>The operator has turned merging off.</summary>
     Setting,
 
-    /// <summary>The log cannot store them, because an older build must still be able to read it.</summary>
-    OldProtocol,
-
     /// <summary>One is a FLUSHALL, which would delete the majority's data.</summary>
-    Flush,
+    Flush = 3,
 
     /// <summary>Some may have been deleted since, by the majority or in a damaged log.</summary>
     UnknownCutoff,

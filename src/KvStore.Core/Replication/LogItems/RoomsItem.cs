@@ -10,7 +10,7 @@ namespace KvStore.Core.Replication.LogItems;
 public sealed record NodeRoom(string Node, long MemoryBytes, long HotMemoryBytes, long DiskBytes);
 
 /// <summary>
-/// The rooms that a replica knows of. A later item replaces an earlier one. Since protocol 20.
+/// The rooms that a replica knows of. A later item replaces an earlier one.
 /// <code>
 ///   item  own-disk:8 count:4 room*
 ///   room  name:1+UTF-8 memory:8 hot-memory:8 disk:8

@@ -72,16 +72,16 @@ internal sealed class WriteGuard(ReplicaContext context, Registrations registrat
         // While a change of the cluster's settings spreads, the limits differ for a moment.
         var serving = peers.All
             .Where(p => p.Ready && p.IsHeard && p.DefinitionsHash == context.DefinitionsHash).ToList();
-        if (serving.TrueForAll(p => p.Limits.Compared == mine.Compared))
+        if (serving.TrueForAll(p => p.Limits == mine))
             return null;
         var prevailing = serving
             .Select(static p => (p.Limits, p.StartedMs, p.Replica, p.Name))
             .Append((Limits: mine, context.StartedMs, Replica: context.Identity.Incarnation, context.Identity.Name))
             .OrderBy(static n => n.StartedMs)
             .ThenBy(static n => n.Replica)
-            .GroupBy(static n => n.Limits.Compared)
+            .GroupBy(static n => n.Limits)
             .MaxBy(static g => g.Count())!;
-        if (prevailing.Key == mine.Compared)
+        if (prevailing.Key == mine)
             return null;
         if (mine.FirstDifference(prevailing.First().Limits) is not var (setting, here, there))
             return null;

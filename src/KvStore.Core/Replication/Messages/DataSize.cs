@@ -7,8 +7,4 @@ namespace KvStore.Core.Replication.Messages;
 /// <param name="Replica">The sender.</param>
 /// <param name="Bytes">The size of its keyspace, cold values included.</param>
 /// <param name="HasStopped">True in the question.</param>
-public sealed record DataSize(IncarnationId Replica, long Bytes, bool HasStopped) : PeerMessage
-{
-    /// <inheritdoc/>
-    public override byte SinceProtocol => ProtocolVersion.OneCapacity;
-}
+public sealed record DataSize(IncarnationId Replica, long Bytes, bool HasStopped) : PeerMessage;

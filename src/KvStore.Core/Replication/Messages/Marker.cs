@@ -6,8 +6,4 @@ namespace KvStore.Core.Replication.Messages;
 /// <param name="Replica">The sender.</param>
 /// <param name="Number">Grows with each marker of the node that asks.</param>
 /// <param name="IsEcho">True for the answer, which queues behind the data in the other direction.</param>
-public sealed record Marker(IncarnationId Replica, long Number, bool IsEcho) : PeerMessage
-{
-    /// <inheritdoc/>
-    public override byte SinceProtocol => ProtocolVersion.LastingFaults;
-}
+public sealed record Marker(IncarnationId Replica, long Number, bool IsEcho) : PeerMessage;

@@ -9,5 +9,5 @@ public abstract record PeerMessage
     /// <summary>
     /// The protocol version that a node needs to read this message. Send it only once that version is active.
     /// </summary>
-    public virtual byte SinceProtocol => ProtocolVersion.RollingUpgrades;
+    public virtual byte SinceProtocol => ProtocolVersion.Oldest;
 }

@@ -86,6 +86,6 @@ public enum SharedKind : byte
     /// <summary>The time of the last SCRIPT FLUSH. It has no name.</summary>
     ScriptFlush,
 
-    /// <summary>From protocol 16 on, sent in place of <see cref="Script"/> for one of SCRIPT LOAD.</summary>
+    /// <summary>Sent in place of <see cref="Script"/> for one of SCRIPT LOAD.</summary>
     KeptScript,
 }

@@ -42,7 +42,6 @@ internal sealed class DefinitionOutbox(ReplicaContext context, Peers peers)
 
     private void Log(IndexesItem item, bool isAnnounced)
     {
-        context.StoredProtocol.Require(ProtocolVersion.PeerHealth);
         if (!isAnnounced || item.IsWhole
             || !Outbox.TryReplaceLast<IndexesItem>(last => last with { Indexes = last.Indexes.Merge(item.Indexes) }))
             Outbox.PersistNow(item);

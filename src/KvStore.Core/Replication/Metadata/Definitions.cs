@@ -57,9 +57,6 @@ public sealed class Definitions
     /// <summary>True if the serving peers last reported these definitions, so no known change is missing.</summary>
     public bool MatchesPeers => _peers.Serving().All(peer => peer.DefinitionsHash == Current.Hash);
 
-    /// <summary>Whether the active protocol allows notes.</summary>
-    public bool HasNotes => _context.Has(Capability.UserSources);
-
     /// <summary>True once a replica with a damaged folder has the definitions of a serving peer.</summary>
     public bool IsConfirmed { get; internal set; }
 
@@ -93,10 +90,7 @@ public sealed class Definitions
     public string? PutUsers(params IReadOnlyList<(string Name, string Rules)> changes) =>
         Put(DefinitionKind.User, changes);
 
-    /// <summary>
-    /// Stores users and notes as one change, which needs <see cref="HasNotes"/>. A null value removes a note. Returns
-    /// null, or an error line.
-    /// </summary>
+    /// <summary>Stores users and notes as one change. A null value removes a note. Returns null, or an error.</summary>
     public string? PutUsers(
         IReadOnlyList<(string Name, string Rules)> changes, IEnumerable<(string Name, string? Value)> notes)
     {
@@ -130,16 +124,6 @@ public sealed class Definitions
     /// </summary>
     public string? PutIndexes(params IReadOnlyList<(string Name, string Text)> changes)
     {
-        // A peer's index may arrive before the news that the protocol is active.
-        if (!_context.Has(Capability.Indexes) && !Current.HasIndexes)
-            return $"ERR indexes need protocol {Capability.Indexes.Since}; upgrade all nodes first";
-        if (!_context.Has(Capability.SplitDefinitions) && !Current.IsSplit)
-        {
-            var error = PutWithin(
-                DefinitionKind.Index, "indexes", DefinitionSet.MaxUnsplitIndexes, DefinitionSet.MaxIndexBytes, changes);
-            return error is null ? null
-                : $"{error}; for more, upgrade all nodes to protocol {ProtocolVersion.PeerHealth}";
-        }
         // No earlier than the last mutation, so that a boundary also orders the changes of indexes.
         var nowMs = Math.Max(_context.NowMs, (long)(_context.Clock.Last >> HybridClock.CounterBits));
         var next = Current.Split().With(DefinitionKind.Index, nowMs, changes);
@@ -202,12 +186,8 @@ public sealed class Definitions
     /// <summary>Until <see cref="EndDraft"/>, changes are neither logged, sent nor reported.</summary>
     internal void BeginDraft() => _drafted = Current;
 
-    /// <summary>Undoes the draft's changes, and returns them; null for none.</summary>
-    internal DefinitionSet? EndDraft()
-    {
-        (var drafted, _drafted) = (_drafted, null);
-        return drafted == Current ? null : drafted?.ChangesSince(Current);
-    }
+    /// <summary>Undoes the draft's changes.</summary>
+    internal void EndDraft() => _drafted = null;
 
     /// <summary>Applies the changes of a committed draft. The leader also sends them, for the other groups.</summary>
     internal void Commit(DefinitionSet changes, bool isLeader)

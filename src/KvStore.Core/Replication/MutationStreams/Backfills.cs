@@ -76,10 +76,6 @@ internal sealed class Backfills(ReplicaContext context, Registrations registrati
         return end.Applied > progress.Applied ? peers.Find(end.Replica) : null;
     }
 
-    /// <summary>Mutations of an origin are arriving: none are requested for a while.</summary>
-    public void Postpone(IncarnationId origin) =>
-        _underWay[origin] = new Backfill { UntilMs = context.ElapsedMs + context.Settings.RequestTimeoutMs };
-
     /// <summary>A peer has named a position, so it can supply it.</summary>
     public void NoteHolder(IncarnationId holder, VersionVector position)
     {
@@ -115,7 +111,6 @@ internal sealed class Backfills(ReplicaContext context, Registrations registrati
     private long PatienceMs(IncarnationId donor) =>
         peers.Health.Of(donor) is { Answers: true, IsStuck: false } health
         && (health.State == HealthState.Lagging || !context.Stage.IsServing)
-        && context.Has(Capability.HedgedBackfills)
             ? HedgeMs
             : context.Settings.RequestTimeoutMs;
 

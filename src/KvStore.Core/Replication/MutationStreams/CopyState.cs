@@ -6,9 +6,6 @@ public enum CopyState
     /// <summary>The setting is off.</summary>
     Off,
 
-    /// <summary>The setting is on, but takes effect only with protocol 19.</summary>
-    Pending,
-
     /// <summary>Replies wait for a copy.</summary>
     On,
 

@@ -67,9 +67,6 @@ public sealed class CopyWait
         }
     }
 
-    /// <summary>False if the setting is off, or is auto before protocol 20.</summary>
-    public bool IsWanted => Mode == CopyMode.On || HasBoundaries;
-
     /// <summary>Whether writes are refused where they would otherwise be acknowledged without a copy.</summary>
     public bool RefusesAlone
     {
@@ -106,7 +103,7 @@ public sealed class CopyWait
     public bool HasWitnesses => _witnesses.Length > 0;
 
     /// <summary>True if a failover has a boundary and receipts.</summary>
-    public bool HasBoundaries => Mode != CopyMode.Off && _context.Has(Capability.Boundaries);
+    public bool HasBoundaries => Mode != CopyMode.Off;
 
     /// <summary>True if <see cref="RenewPromise"/> must precede the next reply that waits.</summary>
     public bool IsPromiseOutdated => MayPromise ? Logged?.Origin != _origin : Logged is not null;
@@ -196,7 +193,7 @@ public sealed class CopyWait
 
     internal void Tick()
     {
-        if (State > CopyState.Pending && NowMs - _open?.SentMs >= TimeoutMs())
+        if (State != CopyState.Off && NowMs - _open?.SentMs >= TimeoutMs())
         {
             Timeouts += _isOverdue ? 0 : 1;
             (_isOverdue, _open) = (true, null);
@@ -208,7 +205,7 @@ public sealed class CopyWait
         _isRequestDue |= _isOverdue;
     }
 
-    /// <summary>Follows the setting, the protocol, the peers and this replica's identity.</summary>
+    /// <summary>Follows the setting, the peers and this replica's identity.</summary>
     internal void Update()
     {
         if (_origin != _context.Identity.Incarnation)
@@ -219,7 +216,7 @@ public sealed class CopyWait
         FollowRegistry();
         _isOverdue |= _context.Stage.IsServing && _witnesses.All(HasEnded);
         State = FindState();
-        if (State <= CopyState.Pending)
+        if (State == CopyState.Off)
             (_isOverdue, _isRequestDue, _requested, _open) = (false, false, 0, null);
         // The replies that wait are about to leave.
         if (!NeedsCopies && _awaited > _confirmed && HasPromise)
@@ -228,10 +225,8 @@ public sealed class CopyWait
 
     private CopyState FindState()
     {
-        if (!IsWanted)
+        if (Mode == CopyMode.Off)
             return CopyState.Off;
-        if (!_context.Has(Capability.CopyWait))
-            return CopyState.Pending;
         if (!_isOverdue)
             return CopyState.On;
         return RefusesAlone ? CopyState.Refusing : CopyState.Alone;

@@ -14,7 +14,6 @@ internal sealed class DocumentFetches(ReplicaContext context, Peers peers, Conte
     public void OnRefused(Mutations message)
     {
         if (!context.Stage.IsServing || peers.Find(message.Origin) is null
-            || !context.Has(Capability.Patches)
             || (_refused?.Origin == message.Origin && _refused.First == message.First))
             return;
         _refused = message;

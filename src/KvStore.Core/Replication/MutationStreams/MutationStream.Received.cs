@@ -75,17 +75,6 @@ internal sealed partial class MutationStream
         Backfills.NoteReceived(message.Origin, progress, before);
     }
 
-    /// <summary>Takes in a part of a large transaction, and applies the whole with the last one.</summary>
-    public void Receive(MutationsPart message)
-    {
-        if (message.Part.Origin == context.Identity.Incarnation || !MayTake(message.Part))
-            return;
-        // A status may overtake the parts, and a sync session for the gap would show the transaction bit by bit.
-        Backfills.Postpone(message.Part.Origin);
-        if (_parts.Join(message) is { } whole)
-            Receive(whole);
-    }
-
     /// <summary>
     /// Takes in an entry that came outside of the numbered stream; true when the keyspace is another now.
     /// </summary>
@@ -124,11 +113,6 @@ internal sealed partial class MutationStream
                 continue;
             }
             clock = record.WrittenClock;
-            if (FirstFormat.IsUnconverted(record.Key))
-            {
-                record = FirstFormat.Convert(record);
-                isWhole = false;
-            }
             contents.RenewalHistory.Note(record);
             if (!contents.IsCollected(record))
                 contents.Apply(record, out _);

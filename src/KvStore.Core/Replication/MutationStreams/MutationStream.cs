@@ -52,7 +52,6 @@ internal sealed partial class MutationStream(
     private const int MessageOverheadBytes = 160;
 
     private readonly HashSet<IncarnationId> _acknowledge = [];
-    private readonly MutationParts _parts = new(context);
     private Backlog _backlog = new(context.Settings.BacklogBytes);
     private long _acknowledgeAtMs;
     private (long Added, long AtMs) _backlogCheck;
@@ -155,27 +154,19 @@ internal sealed partial class MutationStream(
         contents.Keyspace.Changes.Stage = WriteStage.Committed;
         context.Counters.Published += entry.Count - 1;
         context.Counters.MessagesPublished++;
-        // Older peers may not answer a leader that has no mutations of its own.
-        if (context.Has(Capability.CommitWindow) && Window.Add(entry) && peers.HasMembers)
+        if (Window.Add(entry) && peers.HasMembers)
             _askedCommit = entry.Last;
-        if (!isPublished)
-            return;
         // A majority has it on disk, so it need not wait for this replica's log.
-        foreach (var part in _parts.Split(entry))
-            context.Outbox.PublishAtOnce(part);
+        if (isPublished)
+            context.Outbox.PublishAtOnce(entry);
     }
 
     /// <summary>Sends one peer a committed entry that is not published.</summary>
-    public void SendCommitted(IncarnationId peer, Mutations entry)
-    {
-        foreach (var part in _parts.Split(ForPeers(entry)))
-            context.Outbox.SendAtOnce(peer, part);
-    }
+    public void SendCommitted(IncarnationId peer, Mutations entry) => context.Outbox.SendAtOnce(peer, ForPeers(entry));
 
     /// <summary>Time has passed.</summary>
     public void Tick()
     {
-        _parts.DiscardOverdue();
         Window.Tick();
         CopyWait.Tick();
         Confirmations.Tick();
@@ -268,8 +259,7 @@ internal sealed partial class MutationStream(
         var bytes = 0;
         foreach (var message in _backlog.From(request.Origin, request.From))
         {
-            foreach (var part in _parts.Split(ForPeers(message)))
-                context.Outbox.SendAfterWrite(request.Replica, part);
+            context.Outbox.SendAfterWrite(request.Replica, ForPeers(message));
             context.Counters.BackfillsSent++;
             sent += message.Count;
             bytes += message.Records.Length + MessageOverheadBytes;
@@ -308,20 +298,12 @@ internal sealed partial class MutationStream(
         context.Settings.MutationTap?.Invoke(message);
         context.Outbox.PersistNow(new MutationsItem(message));
         context.Counters.MessagesPublished++;
-        message = ForPeers(message);
-        if (_parts.IsOneMessage(message))
-        {
-            context.Outbox.PublishAfterWrite(message);
-            return;
-        }
-        foreach (var part in _parts.Split(message))
-            context.Outbox.PublishAfterWrite(part);
+        context.Outbox.PublishAfterWrite(ForPeers(message));
     }
 
     private void Keep(Mutations message)
     {
-        if (message.Records.Length > context.Settings.LongestMessageBytes
-            && context.FitsMessage(message.Records.Length))
+        if (message.Records.Length > context.Settings.LongestMessageBytes)
             _backlog.AddAnySize(message);
         else
             _backlog.Add(message);

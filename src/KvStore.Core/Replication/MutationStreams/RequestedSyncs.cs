@@ -27,7 +27,7 @@ internal sealed class RequestedSyncs(ReplicaContext context, Peers peers, Origin
     {
         if (here)
             Open(Self, position);
-        if (onPeers && peers.HasMembers && context.Has(Capability.RequestedSyncs))
+        if (onPeers && peers.HasMembers)
             _unsent = VersionVector.Max(_unsent ?? position, position);
     }
 

@@ -74,10 +74,13 @@ public sealed class Persistence
         set
         {
             if (value)
+            {
                 _context.Stage.BeginRecovery();
-            else
-                _returns.Rebuild.EndRecovery();
-            _context.NeedsTick |= !value;
+                return;
+            }
+            _context.StoredProtocol.Require(ProtocolVersion.Oldest);
+            _returns.Rebuild.EndRecovery();
+            _context.NeedsTick = true;
         }
     }
 
@@ -158,12 +161,7 @@ public sealed class Persistence
     }
 
     /// <summary>Reports that the log may have lost votes. The replica serves, but votes only after syncing.</summary>
-    public void DoubtVote()
-    {
-        // Under an older protocol, a majority in doubt would need an operator after a mere power cut.
-        if (_context.Has(Capability.PooledRepairs))
-            LoseVotes();
-    }
+    public void DoubtVote() => LoseVotes();
 
     /// <summary>Reports that an operator has accepted the recovered part of a damaged folder as the keyspace.</summary>
     public void AcceptPart() => _context.Founding.AcceptPart();

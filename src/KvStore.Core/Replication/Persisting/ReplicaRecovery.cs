@@ -145,8 +145,6 @@ internal sealed class ReplicaRecovery(
             var record = records.Read();
             if (!contents.IsPossible(record.WrittenClock) || contents.Renewals.Bases.TryRestore(record))
                 continue;
-            if (FirstFormat.IsUnconverted(record.Key))
-                record = FirstFormat.Convert(record);
             stream.Origins.Of(record.Version.Incarnation).Saw(record.WrittenClock);
             contents.Apply(record, out _);
         }

@@ -30,8 +30,6 @@ internal sealed class RemovalChecks(
             return $"{name} is the only voter; run 'kv voters add NODE' first";
         if (entry.Durable && !voters.Exists(static e => e.Durable))
             return $"{name} is the last node with a data folder; the other voters keep the data only in memory";
-        if (!context.Has(Capability.NodeRemoval))
-            return $"removing a node needs protocol {Capability.NodeRemoval.Since}; finish the upgrade first";
         if (groups.Map.IsRebalancing)
             return "a rebalance is running; wait for it to end, or cancel it";
         if (!voters.Exists(IsEligible))

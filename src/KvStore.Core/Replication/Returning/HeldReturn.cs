@@ -31,10 +31,8 @@ public sealed class HeldReturn
 
     internal IEnumerable<HeldWrite> Writes => Outline ?? Pages.Writes;
 
-    internal bool IsLogged => Item.Obstacle != MergeObstacle.OldProtocol;
-
     /// <summary>True while the values have yet to be copied into the log.</summary>
-    internal bool NeedsCopy => IsInKeyspace && IsLogged && !IsTooLarge;
+    internal bool NeedsCopy => IsInKeyspace && !IsTooLarge;
 
-    internal IEnumerable<LogItem> Items => IsLogged ? Pages.Items.Append(Item) : [];
+    internal IEnumerable<LogItem> Items => Pages.Items.Append(Item);
 }

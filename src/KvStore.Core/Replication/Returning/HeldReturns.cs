@@ -49,9 +49,8 @@ internal sealed class HeldReturns(ReplicaContext context, HeldStorage storage, L
         ? null
         : _all.Find(static held => held.Item.Phase == ReturnPhase.Saving && !held.NeedsCopy);
 
-    /// <summary>True while some writes, or their only durable copy, are in the old keyspace, so it must stay.</summary>
-    public bool BlocksLoading =>
-        _all.Exists(held => (context.Settings.Durable && !held.IsLogged) || held.IsInKeyspace);
+    /// <summary>True while some writes are in the old keyspace, so it must stay.</summary>
+    public bool BlocksLoading => _all.Exists(static held => held.IsInKeyspace);
 
     /// <summary>True if some pages are only on disk.</summary>
     public bool IsCold => _all.Exists(static held => held.Pages.IsCold);
@@ -132,8 +131,7 @@ internal sealed class HeldReturns(ReplicaContext context, HeldStorage storage, L
         if (phase == ReturnPhase.Saving && !CanSave(held.Item.Pages))
             phase = ReturnPhase.Done;
         Update(held, held.Item with { Phase = phase });
-        if (held.IsLogged)
-            Log([held.Item]);
+        Log([held.Item]);
     }
 
     public void SetAside(HeldReturn held, MergeObstacle obstacle)

@@ -24,8 +24,6 @@ internal sealed class WriteHolder(
     /// </summary>
     public bool AwaitsDiskRoom => contents.Capacity.Disk.Own.HoldsWriters;
 
-    private bool MayLogReturn => Capability.LoggedReturns.IsIn(context.StoredProtocol.Written.Required);
-
     /// <inheritdoc cref="Returns.Prepare"/>
     public bool Prepare(ReplicaRegistry registry)
     {
@@ -126,8 +124,6 @@ internal sealed class WriteHolder(
 
     private MergeObstacle FindObstacle(bool isFlushed, bool areCutoffsExact)
     {
-        if (!MayLogReturn)
-            return MergeObstacle.OldProtocol;
         if (isFlushed)
             return MergeObstacle.Flush;
         // In a damaged log, the records after the damage may have deleted some of the writes.
@@ -139,7 +135,7 @@ internal sealed class WriteHolder(
 
     // Giving up an outline that is too large is safe only where RecoverOutline can set the keyspace aside instead.
     private UnreplicatedWrites Unreplicated(Cutoffs cutoffs) =>
-        new(context, contents, cutoffs) { IsBounded = returns.HasFolder && MayLogReturn };
+        new(context, contents, cutoffs) { IsBounded = returns.HasFolder };
 
     // The outline is missing after a restart, or if it did not fit. If it does not fit now, the keyspace is set aside.
     private void RecoverOutline(HeldReturn held)

@@ -6,7 +6,7 @@ public enum CopyMode
     /// <summary>No reply waits for a copy.</summary>
     Off,
 
-    /// <summary>From protocol 20 on, the replies to commands that run in the leader's order wait.</summary>
+    /// <summary>The replies to commands that run in the leader's order wait.</summary>
     Auto,
 
     /// <summary>Every reply waits, also at level one.</summary>

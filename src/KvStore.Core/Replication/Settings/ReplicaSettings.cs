@@ -57,11 +57,11 @@ public sealed record ReplicaSettings
     /// <summary>A longer message travels in parts, of which this many bytes are in flight to each node.</summary>
     public int PartsWindowBytes { get; init; } = 4 * 1024 * 1024;
 
-    /// <summary>The longest value before protocol 16: the limit if a frame holds it, or the earlier default.</summary>
+    /// <summary>The longest part of a string in a backup: the value limit if a frame holds it.</summary>
     public int FramedValueBytes() =>
         LongestBytes.Value > 0 && LongestBytes.Value <= LongestMessageBytes - LongestBytes.Key
             ? LongestBytes.Value
-            : Math.Min(LongestBytes.Value > 0 ? LongestBytes.Value : int.MaxValue, WriteLimits.EarlierValueBytes);
+            : Math.Min(LongestBytes.Value > 0 ? LongestBytes.Value : int.MaxValue, WriteLimits.FramedValueBytes);
 
     /// <summary>A batch of commands yields to other clients once it has written this much.</summary>
     public int BatchBytes { get; init; } = 1024 * 1024;
@@ -169,7 +169,8 @@ public sealed record ReplicaSettings
     public bool MayFoundDatabase { get; init; } = true;
 
     /// <summary>
-    /// The highest protocol version that this node agrees to activate; <c>kv.cluster.protocol-limit</c>, 0 for any.
+    /// The highest protocol version that this node agrees to activate; <c>kv.cluster.protocol-limit</c>. One below
+    /// the oldest, such as 0, is no limit.
     /// </summary>
     public int ProtocolLimit { get; init; }
 

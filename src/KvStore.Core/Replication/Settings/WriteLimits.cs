@@ -15,15 +15,8 @@ public readonly record struct WriteLimits(long MemoryBytes, EvictionPolicy Evict
     /// <summary>The default of <c>kv.limits.value</c>.</summary>
     public const int DefaultValueBytes = 64 << 20;
 
-    /// <summary>Its default before protocol 16, when a value had to fit into a frame.</summary>
-    public const int EarlierValueBytes = 8 << 20;
-
-    /// <summary>
-    /// These limits as nodes compare them. Both defaults count as equal, since an upgrade must not stop the writes of
-    /// a node whose file names the earlier one.
-    /// </summary>
-    internal WriteLimits Compared =>
-        ValueBytes == DefaultValueBytes ? this with { ValueBytes = EarlierValueBytes } : this;
+    /// <summary>Every frame has room for a value of this length, unless the limit is lower.</summary>
+    public const int FramedValueBytes = 8 << 20;
 
     /// <summary>
     /// The first setting that is another in <paramref name="other"/>, with its value here and there; null where all are

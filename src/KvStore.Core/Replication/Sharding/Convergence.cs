@@ -54,8 +54,7 @@ internal sealed class Convergence(SlotMove move, MoveParts parts, RangeReader re
             (_passEndBytes, _failedPasses, OutrunAtMs) = (null, 0, null);
             _keys.Clear();
         }
-        if (_context.Has(Capability.MoveHolds))
-            Announce(_isFull || _failedPasses > 1);
+        Announce(_isFull || _failedPasses > 1);
     }
 
     private void JudgePass(long backlogBytes)

@@ -21,7 +21,7 @@ internal sealed class DeferredDeadlines(ReplicaContext context, Contents content
     /// <summary>Defers the deadline of a collection that is about to be sent, if that is possible and pays.</summary>
     public void Offer(byte[] key, KeyType type)
     {
-        if (AreDue || !context.Has(Capability.DeferredDeadlines))
+        if (AreDue)
             return;
         // Each prolongs the fence, so the threshold grows: 100 million members make at most 15,000 records.
         if (contents.Keyspace.CountMembers(key).Live >= context.Settings.LeastRunMembers + _types.Count

@@ -101,10 +101,7 @@ internal sealed class Heartbeats(
         (_sent, _nextMs) = (state, _context.ElapsedMs + _context.Settings.StatusIntervalMs);
         _sequence++;
         var heartbeat = Current with { Databases = parts.Contents.Keyspace.UsedDatabases(parts.Contents.Owned) };
-        // A node of an older build must be able to read it, to learn that it has to stop.
-        var isReadable = _context.ActiveProtocol >= heartbeat.SinceProtocol
-            && parts.Directory.Others.All(node => node.Protocol.Newest >= heartbeat.SinceProtocol);
-        _context.Outbox.Announce(isReadable ? heartbeat : heartbeat.ForOlderNodes());
+        _context.Outbox.Announce(heartbeat);
     }
 
     private static NodeTraits TraitIf(bool applies, NodeTraits trait) => applies ? trait : NodeTraits.None;

@@ -78,7 +78,7 @@ internal sealed class StatusBoard(
     /// <summary>An older build cannot read boundaries, but must learn from a status that it is outdated.</summary>
     public void AnswerIfOutdated(ReplicaStatus theirs)
     {
-        if (origins.Boundaries.All.Count > 0 && !Capability.Boundaries.IsIn(theirs.Protocol.Newest))
+        if (origins.Boundaries.All.Count > 0 && theirs.Protocol.Newest < ProtocolVersion.Oldest)
             context.Outbox.SendAtOnce(theirs.Replica, Current() with { Boundaries = [] });
     }
 
@@ -129,7 +129,7 @@ internal sealed class StatusBoard(
             Open = closer.HeldBeyond,
             Generation = peers.Registry.Generation,
             Gateway = Gateway,
-            Limits = ReportedLimits(),
+            Limits = context.Settings.Limits,
             Leader = context.Leader,
             Unheard = [.. peers.All.Where(static peer => peer.Health.IsSilent).Select(static peer => peer.Replica)],
             // The barrier of a move must wait for the writes of a merge.
@@ -138,12 +138,4 @@ internal sealed class StatusBoard(
             Boundaries = origins.Boundaries.All,
         };
     }
-
-    // An older build compares exactly, and has the earlier default unless it was given today's.
-    private WriteLimits ReportedLimits() => context.Has(Capability.LongValues)
-        || !Capability.LongValues.IsIn(context.Settings.NewestProtocol)
-        || peers.All.Any(static peer => !Capability.LongValues.IsIn(peer.Protocol.Newest)
-            && peer.Limits.ValueBytes == WriteLimits.DefaultValueBytes)
-            ? context.Settings.Limits
-            : context.Settings.Limits.Compared;
 }

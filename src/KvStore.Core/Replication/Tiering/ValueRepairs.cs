@@ -79,8 +79,6 @@ internal sealed class ValueRepairs(ReplicaContext context, Peers peers, Keyspace
         damage.Requests++;
         _requestsLeft--;
         _reader.Retry(value);
-        if (!context.Has(Capability.ValueRequests))
-            return;
         var request = new ValuesRequest(Self, ValuesRequest.ForDamaged, Number: 0, [damage.Name]);
         foreach (var peer in live)
             context.Outbox.SendAtOnce(peer.Replica, request);

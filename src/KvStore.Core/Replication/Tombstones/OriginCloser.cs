@@ -170,7 +170,7 @@ internal sealed class OriginCloser(ReplicaContext context, Registrations registr
             return true;
         // Damaged voters must know of commits beyond a gap, which may be the last copies.
         if (origin == registrations.CommitOrigin)
-            return context.Has(Capability.PooledRepairs);
+            return true;
         if (origin == context.Identity.Incarnation)
             return false;
         return peers.Find(origin) is not { IsReachable: true };

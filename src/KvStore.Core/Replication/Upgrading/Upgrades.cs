@@ -1,7 +1,7 @@
 namespace KvStore.Core.Replication.Upgrading;
 
 // A message carries the protocol version that added it, so its bytes are the same for every receiver. Statuses and
-// heartbeats report each node's versions, and the active version rises in two phases:
+// heartbeats report each node's versions. A new cluster starts at the newest, and a running one rises in two phases:
 //
 // 1. Once all nodes offer a version, each logs that its folder requires it. An older build stops at that item, which
 //    also precedes each chunk of a snapshot.
@@ -14,7 +14,7 @@ namespace KvStore.Core.Replication.Upgrading;
 // generation. So a node that started alone drops its version when it joins another cluster, although its folder still
 // requires the new build.
 //
-// ProtocolVersion lists the versions, and what a cluster does until each is active.
+// OldClusterCheck keeps this build out of a cluster whose version is below the oldest that it speaks.
 
 /// <summary>
 /// Raises the active protocol in two phases. Once all nodes offer a version, each closes its data folder to older
@@ -31,11 +31,12 @@ public sealed class Upgrades
     private readonly NodeDirectory _directory;
     private readonly MapStore _maps;
     private readonly StoredProtocol _stored;
+    private readonly OldClusterCheck _oldCluster;
 
     internal Upgrades(ReplicaContext context, Peers peers, Groups groups)
     {
         (_context, _peers, _directory, _maps) = (context, peers, groups.Directory, groups.Store);
-        _stored = context.StoredProtocol;
+        (_stored, _oldCluster) = (context.StoredProtocol, new(context, peers, groups.Directory));
     }
 
     /// <inheritdoc cref="ReplicaSettings.ProtocolLimit"/>
@@ -44,14 +45,14 @@ public sealed class Upgrades
     /// <inheritdoc cref="ReplicaContext.ActiveProtocol"/>
     public byte Active => _stored.Active;
 
-    /// <summary>The version that is active or soon will be, because all nodes offer it.</summary>
-    public byte Target => Active < Offered && Common() is { } common ? Math.Max(Active, common.Offered) : Active;
-
     /// <summary>This node's versions.</summary>
-    public ProtocolReport Own => _stored.Report;
+    public ProtocolReport Own => _stored.Report with { Active = Active };
 
     /// <summary>Goes before each chunk of a snapshot, so that an older build stops there; null if none must.</summary>
     public ProtocolItem? Item => _stored.Item;
+
+    /// <inheritdoc cref="OldClusterCheck.IsWaiting"/>
+    public bool AwaitsMembers => _oldCluster.IsWaiting;
 
     /// <summary>The last message that was too new. Only a simulated old build gets one past its codec.</summary>
     internal PeerMessage? Unreadable { get; private set; }
@@ -67,8 +68,9 @@ public sealed class Upgrades
         || (_maps.Map.Lineage == 0 && !_context.Stage.IsServing
             && _context.Settings.Group.Name != SlotMap.DefaultGroup);
 
-    /// <summary>Whether the active protocol has a capability.</summary>
-    public bool Has(Capability capability) => capability.IsIn(Active);
+    /// <summary>Whether the replayed folder may be written to. Ask again with each tick until it may.</summary>
+    /// <exception cref="OutdatedBuildException">The cluster uses a protocol that this build lacks.</exception>
+    public bool MayOpenLog() => _oldCluster.MayOpenLog();
 
     /// <summary>The versions that a node has reported last; null if it has not been heard.</summary>
     public ProtocolReport? Of(string name) => name == _context.Identity.Name
@@ -90,11 +92,19 @@ public sealed class Upgrades
         // A node that joins may store it before it has heard which version is active.
         _stored.Require(version);
         if (message is ReplicaStatus status && _peers.Members.ContainsKey(status.Member))
+        {
+            _oldCluster.Check(status.Name, status.Protocol, status.Ready);
             Follow(status.Protocol, status.Generation);
+        }
         else if (message is NodeHeartbeat heartbeat && _directory.IsOfMember(heartbeat))
+        {
+            _oldCluster.Check(heartbeat.Name, heartbeat.Protocol, heartbeat.Is(NodeTraits.Serving));
             Follow(heartbeat.Protocol, heartbeat.Generation);
+        }
         else if (message is RegistryUpdate)
+        {
             FollowPeers();
+        }
         return true;
     }
 
@@ -105,11 +115,18 @@ public sealed class Upgrades
             return;
         foreach (var peer in _peers.All)
             Follow(peer.Protocol, peer.Generation);
+        _oldCluster.CheckAll();
     }
 
     /// <summary>Takes the next step towards a newer version, if all nodes are ready for it.</summary>
     internal void Raise()
     {
+        // It has met no older node, so a folder of an earlier release goes straight to the oldest version.
+        if (_context.Stage.IsServing && _stored.IsUnconfirmed)
+        {
+            _oldCluster.CheckAll();
+            _stored.Activate(Cluster, ProtocolVersion.Oldest);
+        }
         if (_stored.Written.ActiveIn(Cluster) >= Offered || Common() is not var (offered, required))
             return;
         _stored.Activate(Cluster, required);

@@ -72,9 +72,9 @@ public sealed partial class ClientWrites
         return true;
     }
 
-    // As for a key: replicas may drop the value before the commit, or have if this clock was set back.
-    private bool MayBeDropped(ExpiryBound expiry) => expiry.TimeMs != 0
-        && (MayVotersDropValues || _contents.Expiry.HasReported(expiry.TimeMs, expiry.Clock));
+    // As for a key: replicas may have dropped the value if this clock was set back.
+    private bool MayBeDropped(ExpiryBound expiry) =>
+        expiry.TimeMs != 0 && _contents.Expiry.HasReported(expiry.TimeMs, expiry.Clock);
 
     // The entry of a deleted field governs nothing, but would take memory until its deadline.
     private void DropFieldDeadline(ReadOnlySpan<byte> name)

@@ -24,8 +24,7 @@ public sealed partial class ClientWrites
     public int MembersPerSlice => Math.Min(MembersTrimmedAtOnce, RunMembersPerSlice);
 
     /// <summary>Whether a batch of so many members would be written in runs.</summary>
-    public bool WritesRuns(int members) =>
-        members >= _context.Settings.LeastRunMembers && _context.Has(Capability.Runs);
+    public bool WritesRuns(int members) => members >= _context.Settings.LeastRunMembers;
 
     /// <summary>Begins a batch of values or of deletions, which the caller must dispose.</summary>
     public MemberBatch NewBatch(KeyType type, EntryKind kind) =>

@@ -11,12 +11,6 @@ namespace KvStore.Core.Replication.Writes;
 /// </summary>
 public sealed partial class ClientWrites
 {
-    /// <summary>Writing a larger collection again for older voters would make its round time out.</summary>
-    private const long MaxRewrittenBytes = 4 * 1024 * 1024;
-
-    /// <summary>A larger one is still written again this close to its deadline, as an older leader does.</summary>
-    private const long NearDeadlineMs = 5_000;
-
     // What a mutation takes beside its key and value, roughly.
     private const int RecordOverheadBytes = 24;
 
@@ -61,9 +55,6 @@ public sealed partial class ClientWrites
 
     /// <summary>False while writes should wait for the clock reservation to reach the disk.</summary>
     public bool MayStamp => _context.Reservation.MayStamp;
-
-    // A voter of an older build lets values expire under an undecided renewal, so the entry must carry them.
-    private bool MayVotersDropValues => Scope.IsDrafting && !_context.Has(Capability.RenewalsWithoutValues);
 
     internal bool MayStampOrExtend() => _context.Reservation.MayStampOrExtend();
 
@@ -175,11 +166,8 @@ public sealed partial class ClientWrites
         if (type == KeyType.None)
             return false;
         var currentMs = isString ? entry.ExpiresAtMs : _contents.Keyspace.ExpiryOfCollection(key);
-        var isAtRisk = currentMs != 0 && MayVotersDropValues
-            && (isString || currentMs - _context.NowMs < NearDeadlineMs
-                || (_contents.Live.TryMeasure(key, out var usage) && usage.Bytes <= MaxRewrittenBytes));
         // An eviction that is in flight would take the value from under the entry.
-        isAtRisk |= currentMs != 0 && expiresAtMs == 0 && MayBeEvictedByPeer;
+        var isAtRisk = currentMs != 0 && expiresAtMs == 0 && MayBeEvictedByPeer;
         var mustRewrite = isAtRisk || _contents.Expiry.Planner.MayBeCollected(key, currentMs);
         if (mustRewrite && _contents.Live.TryMeasure(key, out var rewritten))
             payer?.ChargeWrite(rewritten.Bytes);
@@ -219,8 +207,6 @@ public sealed partial class ClientWrites
     /// <summary>The same for one database. False if its keys must be deleted one by one instead.</summary>
     public bool TryFlush(int database)
     {
-        if (!_context.Has(Capability.DatabaseFlushes))
-            return false;
         EndMessageBeforeFlush();
         var flush = new FlushBound(NextStamp(), database);
         if (!_contents.Keyspace.TryFlush(flush))

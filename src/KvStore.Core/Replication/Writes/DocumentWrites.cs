@@ -65,8 +65,7 @@ public sealed class DocumentWrites
 
     // Several writers would keep taking each other's bases away, and so would peers that evict.
     private bool MayPatch(ReadOnlySpan<byte> name) =>
-        _context.Has(Capability.Patches)
-        && (!_stream.HasPeers || _writes.Scope.IsDrafting
+        (!_stream.HasPeers || _writes.Scope.IsDrafting
             || (_context.Leader.Leader == _context.Identity.Incarnation && !Evicts))
         && !Keyspace.IsSuspect(Slot.Of(name));
 

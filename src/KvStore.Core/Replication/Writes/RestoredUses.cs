@@ -35,7 +35,7 @@ internal sealed class RestoredUses(
         // A draft is undone, and written again when it is committed.
         if (scope.IsDrafting)
             Await(restored);
-        if (!peers.HasMembers || !context.Has(Capability.RestoredUses))
+        if (!peers.HasMembers)
             return;
         if (_unsentBytes + SizeOf(restored) > Math.Min(MaxMessageBytes, context.Settings.MessageBytes))
             Flush();

@@ -4,8 +4,8 @@ using System.Globalization;
 namespace KvStore.Core.Storage.Documents;
 
 /// <summary>
-/// A number that a document stores with all its digits, although a double would round it. Documents may have such
-/// numbers from protocol 19 on. Every other number is a 64-bit integer, or the shortest digits of a double.
+/// A number that a document stores with all its digits, although a double would round it. Every other number is a
+/// 64-bit integer, or the shortest digits of a double.
 /// </summary>
 public static class ExactNumber
 {

@@ -114,9 +114,8 @@ internal readonly ref struct ConsumerGroup
         var name = StreamNames.Consumer(_key, consumer);
         var exists = _stream.TryGet(name, out var value);
         var stored = exists ? ConsumerTimes.Read(value) : new(ConsumerTimes.Never);
-        var hasActiveTime = ConsumerTimes.StoresActiveTime(replica);
-        var times = new ConsumerTimes(nowMs, isActive || !hasActiveTime ? nowMs : stored.ActiveAtMs);
-        if (!exists || (isActive ? times != stored : stored.IsStaleAt(nowMs, hasActiveTime)))
+        var times = new ConsumerTimes(nowMs, isActive ? nowMs : stored.ActiveAtMs);
+        if (!exists || (isActive ? times != stored : stored.IsStaleAt(nowMs)))
             _stream.Set(name, times.Write(stackalloc byte[ConsumerTimes.MaxSize]));
         return !exists;
     }

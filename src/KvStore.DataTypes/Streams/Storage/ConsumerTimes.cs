@@ -36,27 +36,9 @@ internal readonly record struct ConsumerTimes(long SeenAtMs, long ActiveAtMs)
     public static ConsumerTimes Read(ReadOnlySpan<byte> value) =>
         new(value.Int64At(0), value.Int64At(value.Length >= MaxSize ? sizeof(long) : 0));
 
-    public static bool StoresActiveTime(ReplicaFacts replica) => Capability.ConsumerActiveTimes.IsIn(replica.Protocol);
-
-    /// <summary>The value of any restored entry, without an active time that the protocol does not allow.</summary>
-    public static ReadOnlySpan<byte> Storable(ReplicaFacts replica, scoped StorageKey name, ReadOnlySpan<byte> value) =>
-        StreamParts.HasActiveTime(name, value) && !StoresActiveTime(replica)
-            ? value[..StreamParts.SeenTimeSize]
-            : value;
-
-    public static void DropActiveTimes(List<(byte[] Name, byte[] Value)> members)
-    {
-        foreach (ref var member in CollectionsMarshal.AsSpan(members))
-        {
-            if (StreamParts.KindOf(member.Name) == StreamParts.ConsumerKind)
-                member.Value = member.Value[..StreamParts.SeenTimeSize];
-        }
-    }
-
     /// <summary>Whether a poll must be recorded. A time from a clock that was ahead is stale too.</summary>
-    public bool IsStaleAt(long nowMs, bool hasActiveTime) => (ulong)(nowMs - SeenAtMs) >= (ulong)(hasActiveTime
-        ? Math.Clamp(SeenAtMs - ActiveAtMs, MinPollIntervalMs, MaxPollIntervalMs)
-        : MaxPollIntervalMs);
+    public bool IsStaleAt(long nowMs) =>
+        (ulong)(nowMs - SeenAtMs) >= (ulong)Math.Clamp(SeenAtMs - ActiveAtMs, MinPollIntervalMs, MaxPollIntervalMs);
 
     /// <summary>Encodes it into <see cref="MaxSize"/> bytes, and returns those to store.</summary>
     public Span<byte> Write(Span<byte> buffer)

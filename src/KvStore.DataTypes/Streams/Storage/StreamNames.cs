@@ -32,7 +32,7 @@ internal readonly ref struct GroupKey(ReadOnlySpan<byte> name, UInt128 generatio
 /// 00                                     last id, greatest deleted id, entries added (8)
 /// 01 group                               generation, position at creation
 /// 02 sized(group) generation 00          position, [floor id]
-/// 02 sized(group) generation 01 consumer time seen (8), [time active (8), if it differs; since protocol 17]
+/// 02 sized(group) generation 01 consumer time seen (8), [time active (8), if it differs]
 /// 02 sized(group) generation 02 id consumer          delivery
 /// 02 sized(group) generation 03 sized(consumer) id   delivery
 /// 02 sized(group) generation 04 writer reader        id, clock (8); see DeliveryMarks

@@ -82,7 +82,7 @@ internal sealed class SetAsideFiles(Func<IReadOnlyList<string>> paths, TimeProvi
     private static RestorePlan Check(BackupReader reader, Reply limits, long nowMs, CancellationToken aborted)
     {
         var plan = RestorePlan.Verify(reader, hasPlainKeys: null, _ => aborted.ThrowIfCancellationRequested());
-        plan.CheckFormat(limits);
+        RestorePlan.CheckFormat(limits);
         plan.CheckLimits([new(limits, RangeSet.All, Group: null)], nowMs, writesAll: false);
         return plan;
     }

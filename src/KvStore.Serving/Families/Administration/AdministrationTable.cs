@@ -32,7 +32,6 @@ internal static class AdministrationTable
         {
             Summary = "A container for commands on a node's history",
             Since = "0.5.0",
-            SinceProtocol = ProtocolVersion.PeerHealth,
             Subcommands = KvHistorySubcommands(),
         },
     ];
@@ -44,7 +43,6 @@ internal static class AdministrationTable
             Traits = CommandTraits.NeedsAllDatabases | CommandTraits.OnAnyNode | CommandTraits.WaitsOnNode,
             Summary = "Sync the log, and list this node's kept and current segments and snapshots",
             Since = "0.5.0",
-            SinceProtocol = ProtocolVersion.PeerHealth,
             Complexity = "O(N) where N is the number of files",
         },
         new(Group, "kvhistory|read", 5, OnData | NoMulti, NoKey, KvHistoryCommands.Read)
@@ -53,7 +51,6 @@ internal static class AdministrationTable
             Syntax = "file offset count",
             Summary = "Return up to 1 MiB of a segment or snapshot",
             Since = "0.5.0",
-            SinceProtocol = ProtocolVersion.PeerHealth,
             Complexity = "O(N) where N is the number of bytes",
         },
         new(Group, "kvhistory|purge", 2, OnData | NoMulti, NoKey, KvHistoryCommands.Purge)
@@ -62,14 +59,12 @@ internal static class AdministrationTable
                 | CommandTraits.Audited,
             Summary = "Replace this node's history and log by a new snapshot",
             Since = "0.5.0",
-            SinceProtocol = ProtocolVersion.PeerHealth,
             Complexity = "O(N) where N is the size of the data set",
         },
         new(Group, "kvhistory|help", 2, ForOperators, NoKey, ContainerCommands.Help)
         {
             Summary = "Prints this help",
             Since = "0.5.0",
-            SinceProtocol = ProtocolVersion.PeerHealth,
         },
     ];
 
@@ -173,7 +168,6 @@ internal static class AdministrationTable
             Response = ResponsePolicy.Concatenation,
             Summary = "Return each group's latest write, and its limits for STAGE",
             Since = "0.6.0",
-            SinceProtocol = ProtocolVersion.OneRedis,
         },
         new(Group, "kvdata|stage", 7, Write | DenyOom | NoScript | NoMulti | Extension, NoKey, KvStageCommands.Stage)
         {
@@ -183,7 +177,6 @@ internal static class AdministrationTable
             Syntax = "name id length offset bytes",
             Summary = "Send a piece of the commands for one key ahead of PUBLISH",
             Since = "0.6.0",
-            SinceProtocol = ProtocolVersion.OneRedis,
             Complexity = "O(N) where N is the number of bytes",
             IsConditional = static _ => true,
         },
@@ -196,7 +189,6 @@ internal static class AdministrationTable
                 + "[AFTER ms | [ABSENT] [<UNCHANGED | UNCOLLECTED> mark [mark ...]]]",
             Summary = "Run the commands for one key atomically, if a condition holds",
             Since = "0.6.0",
-            SinceProtocol = ProtocolVersion.OneRedis,
             Complexity = "Depends on the commands",
             IsConditional = static _ => true,
         },

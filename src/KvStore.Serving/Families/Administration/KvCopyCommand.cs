@@ -31,20 +31,10 @@ internal static class KvCopyCommand
             return;
         }
         var bytes = Math.Clamp(context.Limits.MaxReplyBytes / WalksPerReply, 1, KvExportCommand.PageBytes);
-        if (context.Replica.Copies.Read(ticket, bytes, out var refusal) is not { } page)
-        {
-            context.Reply.Error(refusal!);
-        }
-        else if (format < BackupFormat.NewestVersion
-            && page.Changes.Append(page.Entries).Max(FormatOf) is var needed && needed > format)
-        {
-            context.Replica.Copies.Close(page.Ticket);
-            context.Reply.Error($"ERR the data needs backup format {needed}; use the node's own kv");
-        }
-        else
-        {
+        if (context.Replica.Copies.Read(ticket, bytes, out var refusal) is { } page)
             Write(ref context, page);
-        }
+        else
+            context.Reply.Error(refusal!);
     }
 
     public static void End(ref CommandContext context)
@@ -53,14 +43,6 @@ internal static class KvCopyCommand
             return;
         context.Replica.Copies.Close(ticket);
         context.Reply.Ok();
-    }
-
-    private static uint FormatOf(ReadOnlyMemory<byte> records)
-    {
-        var needed = BackupFormat.Version;
-        for (var rest = records.Span; !rest.IsEmpty;)
-            needed = Math.Max(needed, BackupFormat.VersionNeededBy(EntryRecord.Read(ref rest, IncarnationId.None).Key));
-        return needed;
     }
 
     private static void Write(ref CommandContext context, CopyPage page)

@@ -82,7 +82,7 @@ internal static class KvExportCommand
         var page = new Page(range, context.Replica.Groups, context.Replica.Data.Writes.Account);
         try
         {
-            var walk = new BackupWalk(context.Replica.Data, page, format, range)
+            var walk = new BackupWalk(context.Replica.Data, page, range)
             {
                 PartBytes = PartBytes(in context),
             };

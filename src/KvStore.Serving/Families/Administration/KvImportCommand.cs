@@ -36,10 +36,8 @@ internal static class KvImportCommand
         if (context.Count == 3 && context.Is(2, "CHECK"u8))
             Check(ref context);
         else if (context.Count > 3 && StorageKey.Parse(context[2]) is { Collection: KeyType.Module } name
-            && context.Table.Types.RefusalOfKind(name.Member, context.Facts) is { } unavailable)
+            && context.Table.Types.RefusalOfKind(name.Member) is { } unavailable)
             context.Reply.Error(unavailable);
-        else if (context.Databases.RefusalByProtocol(StorageKey.DatabaseOf(context[2])) is { } refusal)
-            context.Reply.Error(refusal);
         else if (MemberImport.IsMeant(context.Arguments))
             MemberImport.Import(ref context);
         else if (context.Count == 5)
@@ -58,25 +56,14 @@ internal static class KvImportCommand
     internal static bool AlwaysStores(RequestArguments arguments) =>
         arguments.Count == 5 || MemberImport.IsMeant(arguments);
 
-    /// <summary>The newest format whose entries and deletions the cluster can store.</summary>
-    internal static uint FormatOf(ref CommandContext context) => Math.Max(
-        BackupFormat.VersionOfProtocol(context.Replica.Upgrades.Active),
-        TakesDeletions(ref context) ? BackupFormat.ConfigurationVersion : 0);
-
     private static VersionStamp? VersionAt(ref CommandContext context, int at) =>
         context.Is(at, "NEWER"u8) && TryParse(context[at + 1], out var clock) && TryParse(context[at + 2], out var id)
             ? new VersionStamp(clock, new(id))
             : null;
 
-    // Until then the command could be forwarded to a node that does not know it.
-    private static bool TakesDeletions(ref CommandContext context) =>
-        context.Replica.Upgrades.Has(Capability.ImportedDeletions);
-
     private static void Delete(ref CommandContext context)
     {
-        if (!TakesDeletions(ref context))
-            context.Reply.Error("ERR deletions cannot be imported yet; upgrade all nodes, and lift protocol-limit"u8);
-        else if (StorageKey.Parse(context[2]) is
+        if (StorageKey.Parse(context[2]) is
             { IsExpiry: true } or { IsFieldDeadline: true } or { Collection: KeyType.Chunks })
             context.Reply.Error("ERR only the deletion of a key or a member can be imported"u8);
         else if (context.Count == 4)
@@ -99,7 +86,7 @@ internal static class KvImportCommand
         context.Reply.Field("memory-limit", context.Replica.Status.EffectiveLimitBytes);
         context.Reply.Field(
             "evicts", memoryBytes > 0 && eviction != EvictionPolicy.NoEviction && !eviction.IsVolatile());
-        context.Reply.Field("backup-format", FormatOf(ref context));
+        context.Reply.Field("backup-format", BackupFormat.Version);
         context.Reply.Field("time", context.Replica.Data.NowMs);
         context.Reply.Field("values-in-memory", context.Replica.Cold.LimitBytes);
     }
@@ -117,7 +104,7 @@ internal static class KvImportCommand
             WritePart(ref context, inBackup, expiresAtMs);
         }
         else if (StorageKey.Parse(context[2]) is { Collection: KeyType.Json } name
-            && !JsonType.IsValid(name.Member, context[3], context.Facts))
+            && !JsonType.IsValid(name.Member, context[3]))
         {
             context.Reply.Error("ERR the JSON document is malformed"u8);
         }
@@ -225,7 +212,7 @@ internal static class KvImportCommand
         RemoveOtherCollection(data, name, keepsKeyVersion: inBackup is not null);
         if (inBackup is { } version)
             expiresAtMs = LaterExpiry(data, name, version) ?? expiresAtMs;
-        context.Data.Import(name, ConsumerTimes.Storable(context.Facts, StorageKey.Parse(name), value), expiresAtMs);
+        context.Data.Import(name, value, expiresAtMs);
         // A member takes its collection's deadline. That is extended if the backup's is later, and never shortened,
         // which would lose the other members early.
         if (StorageKey.NamesMember(name) && data.Live.TryGet(name, out var member) && member.ExpiresAtMs != 0

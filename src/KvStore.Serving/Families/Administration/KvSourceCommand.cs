@@ -1,5 +1,6 @@
 using System.Text;
 using KvStore.Commands.Execution;
+using KvStore.Core.Backup;
 using KvStore.Core.Binary;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Membership;
@@ -38,7 +39,7 @@ internal static class KvSourceCommand
         reply.Array(indexes.Count);
         foreach (var (_, commands) in indexes)
             reply.Bulk(Encoding.Latin1.GetBytes(commands));
-        reply.Field("backup-format", KvImportCommand.FormatOf(ref context));
+        reply.Field("backup-format", BackupFormat.Version);
         reply.Field("memory", replica.Data.MemoryBytes);
         reply.Field("memory-limit", replica.Status.EffectiveLimitBytes);
         reply.Field("cold-bytes", replica.Cold.Bytes);

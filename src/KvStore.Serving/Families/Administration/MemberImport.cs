@@ -25,10 +25,9 @@ internal static class MemberImport
     public static void Import(ref CommandContext context)
     {
         var key = StorageKey.Parse(context[2]);
-        if (!MemberRun.Supports(key.Collection) || !key.Member.IsEmpty
-            || !context.Replica.Upgrades.Has(Capability.MemberImports))
+        if (!MemberRun.Supports(key.Collection) || !key.Member.IsEmpty)
         {
-            context.Reply.Error("ERR MEMBERS needs protocol 18, and a hash, set, sorted set, list or stream"u8);
+            context.Reply.Error("ERR MEMBERS needs a hash, set, sorted set, list or stream"u8);
             return;
         }
         if (!context.TryInteger(4, out var expiresAtMs))

@@ -132,8 +132,6 @@ internal static class ClusterTable
             Syntax = "name [STATUS]",
             Summary = "Retire a running node of this group without losing a write, or return the progress of that",
             Since = "0.5.0",
-            SinceProtocol = ProtocolVersion.PeerHealth,
-            IsNeverForwarded = true,
         };
 
     private static CommandSpec[] KvClusterSubcommands() =>
@@ -189,8 +187,6 @@ internal static class ClusterTable
             Syntax = "[FORCE]",
             Summary = "Remove all unreachable members that are out of contact; a majority only with FORCE",
             Since = "0.4.0",
-            SinceProtocol = ProtocolVersion.LastingFaults,
-            IsNeverForwarded = true,
         },
         new(Group, "kvcluster|join", 3, ForOperators, NoKey, KvClusterCommands.Join)
         {

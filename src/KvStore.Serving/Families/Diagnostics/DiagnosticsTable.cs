@@ -35,8 +35,6 @@ internal static class DiagnosticsTable
             Traits = CommandTraits.Status,
             Summary = "A container for commands that show a node's actors, peers and log",
             Since = "0.4.0",
-            SinceProtocol = ProtocolVersion.LastingFaults,
-            IsNeverForwarded = true,
             Subcommands = NodeSubcommands(),
         },
         new(Group, "slowlog", -2, None, NoKey, ContainerCommands.Container)
@@ -77,30 +75,22 @@ internal static class DiagnosticsTable
             Syntax = "[DEPTH levels] [START path]",
             Summary = "List this node's actors",
             Since = "0.4.0",
-            SinceProtocol = ProtocolVersion.LastingFaults,
-            IsNeverForwarded = true,
         },
         new(Group, "kvnode|peers", 2, OfNode, NoKey, KvNodeCommands.Peers)
         {
             Summary = "Return this node's traffic with each peer",
             Since = "0.4.0",
-            SinceProtocol = ProtocolVersion.LastingFaults,
-            IsNeverForwarded = true,
         },
         new(Group, "kvnode|log", -2, OfNode, NoKey, KvNodeCommands.Log)
         {
             Syntax = "[since]",
             Summary = "Return this node's recent log lines, or those after a given line number",
             Since = "0.4.0",
-            SinceProtocol = ProtocolVersion.LastingFaults,
-            IsNeverForwarded = true,
         },
         new(Group, "kvnode|help", 2, OfNode, NoKey, ContainerCommands.Help)
         {
             Summary = "Prints this help",
             Since = "0.4.0",
-            SinceProtocol = ProtocolVersion.LastingFaults,
-            IsNeverForwarded = true,
         },
     ];
 

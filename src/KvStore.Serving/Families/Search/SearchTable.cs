@@ -40,7 +40,6 @@ internal static class SearchTable
         new(Group, "ft.cursor", -2, Extension, KeyPositions.NoKey, ContainerCommands.Container)
         {
             Summary = "A container for commands on the cursors of FT.AGGREGATE",
-            SinceProtocol = ProtocolVersion.LastingFaults,
             Subcommands =
             [
                 Of("cursor|read", -4, ReadOnly | OwnReplica, "index cursor [COUNT count]", "Get a cursor's next rows",
@@ -61,7 +60,6 @@ internal static class SearchTable
             // The parts that delete an index's documents have one argument more than a client may send.
             IsConditional = name is "dropindex" or "drop" ? static arguments => arguments.Count == 4 : null,
             Since = "0.4.0",
-            SinceProtocol = ProtocolVersion.LastingFaults,
         };
 
     private static void Execute(ref CommandContext context)

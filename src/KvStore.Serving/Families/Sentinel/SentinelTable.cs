@@ -40,7 +40,6 @@ internal static class SentinelTable
                     Syntax = "master-name",
                     Summary = "Check that this node hears a majority of the voters",
                     Since = "0.4.0",
-                    SinceProtocol = ProtocolVersion.LastingFaults,
                 },
                 new(Group, "sentinel|failover", 3, OfOperator, NoKey, OnItsPort(SentinelCommands.FailOver))
                 {
@@ -48,14 +47,11 @@ internal static class SentinelTable
                     Syntax = "master-name",
                     Summary = "Ask the leader to hand over to another node",
                     Since = "0.8.0",
-                    SinceProtocol = ProtocolVersion.OneCapacity,
-                    IsNeverForwarded = true,
                 },
                 new(Group, "sentinel|myid", 2, Flags, NoKey, OnItsPort(SentinelCommands.MyId))
                 {
                     Summary = "Return the id by which the other sentinels list this one",
                     Since = "0.4.0",
-                    SinceProtocol = ProtocolVersion.LastingFaults,
                 },
                 ContainerCommands.HelpOf(Group, "sentinel", Since, Always | Extension),
             ],

@@ -41,10 +41,9 @@ internal static class RequiredPassword
         foreach (var modifier in modifiers)
             builder.Apply(modifier, passwords);
         var rules = builder.Build();
-        var refusal = RuleCompatibility.RefusalOf(rules, context.Table, context.Replica.Upgrades.Active);
         return new(Name, static () => "", static _ => null)
         {
-            Commit = () => WithoutCode(refusal ?? users.Put(User.Default, rules)),
+            Commit = () => WithoutCode(rules.Refusal ?? users.Put(User.Default, rules)),
         };
     }
 

@@ -17,7 +17,7 @@ internal static class ServerTable
     [
         new(Group, "info", -1, Always | Dangerous, NoKey, InfoCommand.Info)
         {
-            Traits = CommandTraits.IgnoresDatabase | CommandTraits.OnAnyNode | CommandTraits.Status,
+            Traits = CommandTraits.OnAnyNode | CommandTraits.Status,
             Syntax = "[section [section ...]]",
             Summary = "Get information about the server",
             Difference = "Omits the fields for the internals of Redis; see [INFO](differences.md#info).",
@@ -117,8 +117,6 @@ internal static class ServerTable
             Summary = "Prepare the connection for SYNC",
             Since = "3.0.0",
             Difference = "Accepts only `capa` and `rdb-only 1`, for `redis-cli --rdb`.",
-            SinceProtocol = ProtocolVersion.PeerHealth,
-            IsNeverForwarded = true,
         },
         new(Group, "sync", 1, Admin | NoScript | NoAsyncLoading | NoMulti, NoKey, SyncCommands.Sync)
         {
@@ -126,8 +124,6 @@ internal static class ServerTable
             Summary = "Export all keys as an RDB file, and close the connection",
             Complexity = "O(N) where N is the total number of keys",
             Difference = "Only for `redis-cli --rdb`.",
-            SinceProtocol = ProtocolVersion.PeerHealth,
-            IsNeverForwarded = true,
         },
     ];
 

@@ -65,14 +65,11 @@ internal static class DumpCommands
             new DumpBudget(context[3].Length, context.Limits.MaxValueBytes, context.InitialLimits.MaxValueBytes)
             {
                 Account = context.Keyspace.Account,
-                AllowsExactNumbers = JsonType.StoresExactNumbers(context.Facts),
                 DuplicatePolicy = context.Defaults.DuplicatePolicy,
             };
         var value = new DumpedValue(context[3], context.Table.Types, budget);
         if (!MayStore(ref context, value, budget))
             return;
-        if (value.Type == KeyType.Stream && !ConsumerTimes.StoresActiveTime(context.Facts))
-            ConsumerTimes.DropActiveTimes(value.Members);
         var baseMs = timeToLive == 0 || isAbsolute ? 0 : context.Replica.Data.Live.StartOf(timeToLive);
         // A sum beyond all time is negative, and has passed, as in Redis.
         var expiresAtMs = unchecked(timeToLive + baseMs);
@@ -115,7 +112,7 @@ internal static class DumpCommands
         else if (!value.IsValid)
             context.Reply.Error("ERR Bad data format"u8);
         else if (value.Type == KeyType.Module
-            && context.Table.Types.RefusalOfKind(value.Members[0].Name, context.Facts) is { } refusal)
+            && context.Table.Types.RefusalOfKind(value.Members[0].Name) is { } refusal)
             context.ExceedLimit(refusal);
         else
             return true;

@@ -53,8 +53,7 @@ internal static class AclChangeCommands
             return;
         }
         var rules = builder.Build();
-        var refusal = RuleCompatibility.RefusalOf(rules, context.Table, context.Replica.Upgrades.Active);
-        Answer(ref context, refusal ?? context.Users.Put(name, rules));
+        Answer(ref context, rules.Refusal ?? context.Users.Put(name, rules));
     }
 
     /// <summary><c>ACL DELUSER name [name …]</c>: answers how many there were.</summary>

@@ -47,7 +47,7 @@ internal static class AclFileCommands
     {
         foreach (var rules in loaded.Users.Values)
         {
-            if (RuleCompatibility.RefusalOf(rules, context.Table, context.Replica.Upgrades.Active) is { } refusal)
+            if (rules.Refusal is { } refusal)
                 return refusal;
         }
         var error = context.Users.Replace(loaded.Users, context.Session);

@@ -16,7 +16,6 @@ internal static class KvWatchCommand
             Syntax = "prefix cursor [BLOCK milliseconds]",
             Summary = "Return the keys with a prefix that were changed or deleted after a cursor",
             Since = "0.5.0",
-            SinceProtocol = ProtocolVersion.PeerHealth,
             Complexity = "O(N) where N is the number of writes after the cursor",
         };
 

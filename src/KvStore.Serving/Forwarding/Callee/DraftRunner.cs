@@ -75,11 +75,9 @@ internal sealed class DraftRunner(
 
         // The first attempt may still arrive, and must not write where this one has found nothing to do.
         NeedsEntry |= request.IsRepeat;
-        // The next leader may lack such a change, and must not replay its acknowledgement then.
-        var definedOutsideEntry = hasDefined && !sequencer.CarriesDefinitions;
         var hasChangedScripts = running.ScriptChanges != scriptChanges;
         var roomBytes = (sequencer.RoomBytes - _drafted.Length) / 2;
-        if (outcome == RunOutcome.Failed || definedOutsideEntry || hasChangedScripts)
+        if (outcome == RunOutcome.Failed || hasChangedScripts)
             roomBytes = -1;
         AddReceipt(session, request, roomBytes - Receipts.HeadBytes);
     }

@@ -83,15 +83,13 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
     // This node has become another incarnation. Its writes may have been dropped, so only the next leader can answer.
     private bool IsOutdated => link.Address.From != replica.Incarnation;
 
-    // Any segment will do as a probe, so an older caller answers too.
     public long Probe()
     {
         if (_lastProbe == link.NextSegment)
             return _lastProbe;
         _lastProbe = link.NextSegment;
         transport.AppendPosition(link);
-        if (replica.Upgrades.Has(Capability.LinkProbes))
-            Send(FrameKind.Probe, session: 0);
+        Send(FrameKind.Probe, session: 0);
         return _lastProbe;
     }
 
@@ -309,8 +307,6 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
 
     private void SendWritten(RemoteSession session, VersionRuns written)
     {
-        if (!replica.Upgrades.Has(Capability.WrittenVersions))
-            return;
         written.Write(transport.BeginFrame(FrameKind.Written, session.Id));
         transport.EndFrame(link);
     }

@@ -24,7 +24,7 @@ namespace KvStore.Serving.Forwarding.Callee;
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct ClientId(IncarnationId Caller, long Number);
 
-/// <summary>What a receipt has. Before protocol 20 there is only the first flag.</summary>
+/// <summary>What a receipt has.</summary>
 [Flags]
 internal enum ReceiptFlags : byte
 {

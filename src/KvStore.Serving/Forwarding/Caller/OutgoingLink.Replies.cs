@@ -105,7 +105,7 @@ internal sealed partial class OutgoingLink
         if (!IsPeer || handle.Target == Target.Round)
             return false;
         // Unless every reply needs a copy, a pop is delivered: a job that runs twice is better than one that is lost.
-        return replica.CopyWait.IsWanted || !handle.Client.IsInBlockingCommand;
+        return replica.CopyWait.HasBoundaries || !handle.Client.IsInBlockingCommand;
     }
 
     private void NoteWrite(SessionHandle handle, Position? reached)

@@ -7,7 +7,6 @@ using KvStore.Serving.Forwarding.Links;
 using KvStore.Serving.Pipeline;
 using KvStore.Serving.Pipeline.Routing;
 using KvStore.Serving.Sessions;
-using Capability = KvStore.Core.Replication.Messages.Capability;
 
 namespace KvStore.Serving.Forwarding.Caller;
 
@@ -117,8 +116,6 @@ internal sealed class PipelinePlan(
     {
         // A watch guards one transaction, and may be on another node.
         if (session.Watch is not null)
-            return false;
-        if (!replica.Upgrades.Has(Capability.SharedRequests))
             return false;
         // Cluster clients get MOVED for other groups.
         return _shares[0].Group == _groups.Name || !placement.IsClusterClient(session);

@@ -231,8 +231,7 @@ internal sealed class RequestWriter(
             flags += RequestFormat.IsMonitored;
         if (context.Databases.Usable == StorageKey.FirstDatabases)
         {
-            // Until protocol 18, only commands that use no keys are admitted in a further database.
-            to.Byte((byte)(flags + (session.Database < StorageKey.FirstDatabases ? session.Database : 0)));
+            to.Byte((byte)(flags + session.Database));
             return;
         }
         to.Byte((byte)(flags + RequestFormat.HasFurtherDatabases));
@@ -240,12 +239,8 @@ internal sealed class RequestWriter(
         to.UInt16((ushort)context.Databases.Usable);
     }
 
-    private static bool IsMonitored(SessionHandle handle, ref readonly CommandContext context)
-    {
-        if (context.Executor.ShowCall is null || handle.IsInOwnRound)
-            return false;
-        return Capability.MonitoredCalls.IsIn(context.Facts.Protocol);
-    }
+    private static bool IsMonitored(SessionHandle handle, ref readonly CommandContext context) =>
+        context.Executor.ShowCall is not null && !handle.IsInOwnRound;
 
     // A leader that has lost its role since then hands back even the commands that only prefer it.
     private ConsistencyLevels LevelsFor(SessionHandle handle) => handle.Target switch

@@ -41,14 +41,14 @@ internal enum FrameKind : byte
     /// </summary>
     Client,
 
-    /// <summary>To the caller, from protocol 16 on: acknowledge this segment now, and not with the next tick.</summary>
+    /// <summary>To the caller: acknowledge this segment now, and not with the next tick.</summary>
     Probe,
 
     /// <summary>To the caller, before the reply to a monitored request: the calls of its scripts.</summary>
     ScriptCalls,
 
     /// <summary>
-    /// To the caller, from protocol 18 on, before the reply to a peer's session with NOLOOP: the versions that its
+    /// To the caller, before the reply to a peer's session with NOLOOP: the versions that its
     /// request has written. Without it, the connection gets needless invalidations.
     /// </summary>
     Written,

@@ -17,8 +17,8 @@ internal enum RequestFlags : byte
     Resp3 = 1,
 
     /// <summary>
-    /// The first command is EXEC, and the others are its transaction. From protocol 16 on, a second EXEC may end that,
-    /// and a pipeline follow.
+    /// The first command is EXEC, and the others are its transaction. A second EXEC may end that, and a
+    /// pipeline follow.
     /// </summary>
     Transaction = 2,
 
@@ -28,7 +28,7 @@ internal enum RequestFlags : byte
     /// <summary>The connection tracks the keys that it reads.</summary>
     TracksReads = 8,
 
-    /// <summary>It has the fields for a receipt: in a round, or from protocol 20 on at level leader.</summary>
+    /// <summary>It has the fields for a receipt: in a round, or at level leader.</summary>
     Receipt = 16,
 
     /// <summary>It is a part of a command on all keys, and has the region that the group must serve.</summary>
@@ -45,7 +45,7 @@ internal enum RequestFlags : byte
 /// A request to a remote session. Lengths and counts have 4 bytes.
 /// <code>
 /// request  flags 1, [receipt], database, levels 3, number 8, watch 8, [region], [doubt], [writes], commands
-/// database number 1, or from protocol 18 on: 63, number 2, the caller's count of databases 2
+/// database number 1, or: 63, number 2, the caller's count of databases 2
 /// receipt  level 1, may-write 1, is-repeat 1, since 8, client 8, and at level leader: former leader 8, was-blocked 1
 /// client   address, user block, rules block; a frame of its own
 /// doubt    group, leader 8, number 8
@@ -65,7 +65,7 @@ internal static class RequestFormat
     /// <summary>Added to the database under CLIENT NO-TOUCH.</summary>
     public const int IgnoresUses = 0x80;
 
-    /// <summary>Added to the database while the caller has monitors, from protocol 16 on.</summary>
+    /// <summary>Added to the database while the caller has monitors.</summary>
     public const int IsMonitored = 0x40;
 
     /// <summary>Takes the place of the database unless the caller has the first 16 and no others.</summary>

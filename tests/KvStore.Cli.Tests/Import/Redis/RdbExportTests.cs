@@ -66,8 +66,6 @@ public sealed class RdbExportTests : IDisposable
     public async Task Redis_skips_a_filter_in_our_own_layout_and_a_node_restores_it()
     {
         using var copy = new StoreServer();
-        copy.ActivateNewestProtocol();
-        _source.ActivateNewestProtocol();
         foreach (var command in (string[])["SET k v", "SELECT 2", "BF.ADD filter a", $"PEXPIREAT filter {DeadlineMs}"])
             _source.Call(command.Split(' '));
 

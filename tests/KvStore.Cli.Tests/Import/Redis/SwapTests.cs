@@ -82,7 +82,6 @@ public sealed class SwapTests : IDisposable
     [Fact]
     public async Task A_compaction_rule_survives_a_swap()
     {
-        _target.ActivateNewestProtocol();
 
         await FollowAsync(
         [

@@ -62,8 +62,10 @@ public sealed class ListedSyncSessionTests
         for (var run = 0; run < 10; run++)
         {
             using var cluster = ReplicaCluster.Filled(
-                2, 500, new ReplicaSettings { MessageBytes = 200, RepairPauseMs = 0, RequestTimeoutMs = 300 });
+                2, 500, new() { Durable = true, MessageBytes = 200, RepairPauseMs = 0, RequestTimeoutMs = 300 });
             var (one, other) = (cluster.Replicas[0], cluster.Replicas[1]);
+            // A planted entry has no writer, so after a sync the watermark would pass it while the session runs.
+            cluster.Stalled = other;
             for (var i = 0; i < 60; i++)
                 ReplicaCluster.Plant(one, $"{{s}}{i}", new string('v', random.Next(300)), i);
             cluster.Loses = (_, _, m) => m is TransferRequest or TransferChunk && random.Next(10) == 0;

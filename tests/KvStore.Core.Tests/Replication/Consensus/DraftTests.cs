@@ -131,12 +131,10 @@ public sealed class DraftTests : IDisposable
         _stage.Client.Execute(_stage.N2, Count).ShouldBe("1");
     }
 
-    [Theory]
-    [InlineData(ProtocolVersion.AutomaticForgetting)]
-    [InlineData(ProtocolVersion.LastingFaults)]
-    public void A_renewal_that_is_committed_after_the_old_deadline_keeps_the_base_of_a_chunked_string(byte protocol)
+    [Fact]
+    public void A_renewal_that_is_committed_after_the_old_deadline_keeps_the_base_of_a_chunked_string()
     {
-        using var stage = ConsensusStage.WithTerm(settings: new() { NewestProtocol = protocol });
+        using var stage = ConsensusStage.WithTerm();
         static string Read(Replica r) =>
             Encoding.ASCII.GetString(r.Data.Live.ChunkedString("k"u8).Value).Replace('\0', '.');
         stage.Client.Execute(stage.N1, static r =>

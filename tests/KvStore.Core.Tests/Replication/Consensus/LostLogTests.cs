@@ -128,17 +128,6 @@ public sealed class LostLogTests
         (stage.N2.Status.Counters.Rebuilds, stage.N2.Administration.Forks.Count).ShouldBe((0, 1));
     }
 
-    [Fact]
-    public void A_fork_is_only_reported_until_an_upgrade_is_complete()
-    {
-        using var stage = AfterFork(Settings with { ProtocolLimit = ProtocolVersion.AutomaticForgetting }, writes: 1);
-
-        Start(stage, 1);
-
-        stage.N2.Administration.Forks.ShouldHaveSingleItem().Node.ShouldBe("n1");
-        stage.N1.Status.Counters.Rebuilds.ShouldBe(0);
-    }
-
     private static void ShouldAskAndSetAside(ConsensusStage stage)
     {
         stage.N1.Administration.Forks.ShouldHaveSingleItem().Node.ShouldBe("n1");

@@ -268,24 +268,4 @@ public sealed class ProposerTests
         stage.Cluster.Turn(stage.N3, r => r.Receive(published.ShouldNotBeNull()));
         ReplicaCluster.Get(stage.N3, "k").ShouldBeNull();
     }
-
-    [Fact]
-    public void An_entry_that_exceeds_a_message_is_stored_recovered_and_published_in_parts()
-    {
-        using var stage = WithTerm(
-            settings: new() { LongestMessageBytes = 1_000, ProtocolLimit = ProtocolVersion.AutomaticForgetting });
-        stage.Isolate(stage.N2, static (_, message) => message is MutationsPart or DigestReply);
-        var round = stage.Client.Propose(stage.N1, static r =>
-        {
-            foreach (var key in (string[])["i", "j", "k"])
-                ReplicaCluster.Set(r, key, new string('v', 800));
-        });
-        stage.Cluster.DeliverSeen().OfType<TailPart>().Count().ShouldBe(3);
-        round.State.ShouldBe(RoundState.Committed);
-        stage.Cluster.Kill(stage.N1);
-        stage.Cluster.Loses = static (_, _, message) => message is DigestReply;
-        stage.Cluster.Run(5_000);
-
-        (stage.N2.Data.Count, stage.N3.Data.Count).ShouldBe((3, 3));
-    }
 }

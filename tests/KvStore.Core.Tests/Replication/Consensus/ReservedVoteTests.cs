@@ -293,7 +293,6 @@ public sealed class ReservedVoteTests
 
         registry.ReservedVotes.ShouldHaveSingleItem().VoterId.Value.ShouldBe(7UL);
         Convert.ToHexStringLower(registry.Bytes.Span).ShouldBe(stored);
-        new RegistryUpdate(new(1), registry).SinceProtocol.ShouldBe(ProtocolVersion.LastingFaults);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Core.Tests.Replication.Consensus;
@@ -82,11 +83,13 @@ public sealed class VoterFloorTests
     }
 
     [Fact]
-    public void Seeds_do_not_count_in_a_database_of_the_last_release()
+    public void Seeds_do_not_count_in_a_database_that_was_stored_without_a_floor()
     {
-        using var stage = ConsensusStage.WithTerm(1, new() { ProtocolLimit = ProtocolVersion.LastingFaults });
-        stage.N1.Status.Registry.Floor.ShouldBe(default);
-        stage.Cluster.Told = static settings => settings with { ProtocolLimit = 0, SeededVoters = 3 };
+        using var stage = ConsensusStage.WithTerm(1);
+        var items = stage.Cluster.Written(stage.N1)
+            .Where(static item => item is not RegistryItem(var state) || ReplicaRegistry.Decode(state).Floor == default);
+        stage.Cluster.RestoreCopy(stage.N1.Incarnation, [.. items]);
+        stage.Cluster.Told = static settings => settings with { SeededVoters = 3 };
 
         stage.Restart(1);
         stage.Cluster.Run(5_000);
@@ -116,6 +119,5 @@ public sealed class VoterFloorTests
 
         registry.Floor.ShouldBe(new(Voters: 3, Version: 4));
         Convert.ToHexStringLower(registry.Bytes.Span).ShouldBe(stored);
-        new RegistryUpdate(new(1), registry).SinceProtocol.ShouldBe(ProtocolVersion.PeerHealth);
     }
 }

@@ -173,21 +173,6 @@ public sealed class UndecidedRenewalTests
         Renew(stage, shape).Entry!.Count.ShouldBe(names + 1, "the last one is the receipt");
     }
 
-    [Theory]
-    [InlineData(Shape.Text)]
-    [InlineData(Shape.Hash)]
-    [InlineData(Shape.Fields)]
-    public void Under_the_previous_protocol_the_entry_carries_the_values(Shape shape)
-    {
-        using var stage = Create(shape, Settings with { NewestProtocol = ProtocolVersion.AutomaticForgetting });
-        stage.Cluster.Loses = static (_, _, message) => message is Accept;
-        Renew(stage, shape);
-        stage.Cluster.Loses = static (_, _, message) => message is DigestRequest;
-        stage.Cluster.Run(1_000);
-
-        stage.Cluster.Replicas.ShouldAllBe(r => Read(r, shape) == "whole");
-    }
-
     private static List<byte[]> NamesOf(Shape shape) => shape == Shape.Text
         ? ["k"u8.ToArray()]
         : [.. Enumerable.Range(0, shape == Shape.LargeHash ? 1_500 : 3).Select(static i => Field($"{i}"))];

@@ -48,22 +48,6 @@ public sealed class ForgetVoteTests
     }
 
     [Fact]
-    public void A_voter_that_changes_sides_does_not_help_both_to_forget_the_other()
-    {
-        using var stage = new AbsenceStage(with: static s => s with { ProtocolLimit = 15 });
-        stage.Cut(2);
-        var (cut, first) = (stage.Cluster.Loses, stage.Nodes[0].Incarnation);
-        stage.Cluster.Loses = (from, to, message) =>
-            cut(from, to, message) || (from == first && message is ForgetVote or RegistryUpdate);
-        stage.Cluster.Run(BudgetMs + 4_000);
-
-        stage.Cut(0);
-        stage.Cluster.Run(2 * BudgetMs);
-
-        stage.Nodes.Select(Voters).ShouldBe([2, 3, 3]);
-    }
-
-    [Fact]
     public void A_vote_goes_only_to_voters_that_its_sender_hears()
     {
         using var stage = new AbsenceStage(replicas: 5);

@@ -110,14 +110,12 @@ public sealed class FollowClientsTests : IDisposable
     [Theory]
     [InlineData("off")]
     [InlineData("no vote")]
-    [InlineData("older protocol")]
     public void Some_settings_keep_the_role_where_it_is(string cause)
     {
         Start(settings => cause switch
         {
             "off" => settings with { FollowClientsMs = 0 },
-            "no vote" => settings with { TakesVote = _cluster.Replicas.Count < 2 },
-            _ => settings with { ProtocolLimit = ProtocolVersion.PeerHealth },
+            _ => settings with { TakesVote = _cluster.Replicas.Count < 2 },
         });
 
         Load(seconds: 30, 0, 0, 100);

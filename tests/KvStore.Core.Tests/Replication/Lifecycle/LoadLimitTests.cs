@@ -83,9 +83,10 @@ public sealed class LoadLimitTests
     }
 
     [Fact]
-    public void Before_protocol_20_the_need_follows_from_the_number_of_entries()
+    public void Without_an_answer_the_need_follows_from_the_number_of_entries()
     {
-        using var stage = Stage(replicas: 2, with: static s => s with { ProtocolLimit = ProtocolVersion.SafeTogether });
+        using var stage = Stage(replicas: 2);
+        stage.Cluster.Loses = static (_, _, message) => message is DataSize;
         Fill(stage, stage.Nodes[0], "a", 6_000);
         var small = stage.Cluster.Start();
         stage.Cluster.Run(5_000);
@@ -94,9 +95,10 @@ public sealed class LoadLimitTests
     }
 
     [Fact]
-    public void Before_protocol_20_a_stopped_load_finds_deletions_by_trying_again()
+    public void Without_an_answer_a_stopped_load_finds_deletions_by_trying_again()
     {
-        using var stage = Stage(with: static s => s with { ProtocolLimit = ProtocolVersion.SafeTogether });
+        using var stage = Stage();
+        stage.Cluster.Loses = static (_, _, message) => message is DataSize;
         var small = RestartAfter(stage, () => Fill(stage, stage.Nodes[0], "a", 6_000));
         small.Status.Shortage.ShouldNotBeNull();
 

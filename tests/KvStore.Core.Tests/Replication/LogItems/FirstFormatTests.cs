@@ -32,7 +32,7 @@ public sealed class FirstFormatTests
             new MutationsItem(new Mutations(origin, 1, 1, Record(written, origin)))])
         {
             using var replica = new Replica(new ReplicaSettings(), new(1), hashSeed: 1, "n1");
-            replica.Persistence.Restore(item);
+            replica.Persistence.Restore(FirstFormat.Convert(item, format: 2));
             (replica.Data.Live.TryGet(Encoding.Latin1.GetBytes(expected), out _), replica.Data.Count)
                 .ShouldBe((true, 1));
         }

@@ -111,29 +111,6 @@ public sealed class RefusalTests
     }
 
     [Theory]
-    [InlineData(ProtocolVersion.AutomaticForgetting, WriteLimits.EarlierValueBytes, WriteLimits.EarlierValueBytes)]
-    [InlineData(ProtocolVersion.AutomaticForgetting, WriteLimits.DefaultValueBytes, WriteLimits.DefaultValueBytes)]
-    [InlineData(ProtocolVersion.LastingFaults, WriteLimits.EarlierValueBytes, WriteLimits.DefaultValueBytes)]
-    public void The_larger_default_for_values_stops_no_node(byte protocol, int valueBytes, int reportedBytes)
-    {
-        using var cluster = new ReplicaCluster(1, new() { NewestProtocol = protocol, LongestBytes = (0, valueBytes) });
-        cluster.Run(2_000);
-        var later = StartWith(cluster, static s =>
-            s with { NewestProtocol = ProtocolVersion.Newest, LongestBytes = (0, WriteLimits.DefaultValueBytes) });
-        var reported = 0;
-        cluster.Loses = (from, _, message) =>
-        {
-            if (from == later.Incarnation && message is ReplicaStatus status)
-                reported = status.Limits.ValueBytes;
-            return false;
-        };
-
-        cluster.Run(3_000);
-
-        (later.Status.Refusal, reported).ShouldBe((null, reportedBytes));
-    }
-
-    [Theory]
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]

@@ -123,25 +123,6 @@ public sealed class ManyIndexesTests
         net.Replicas.ShouldAllBe(static r => !r.Definitions.Current.HasContents);
     }
 
-    [Fact]
-    public void Until_protocol_17_the_old_limit_and_format_hold()
-    {
-        using var net = new ReplicaCluster(2, new() { Durable = true, ProtocolLimit = ProtocolVersion.LastingFaults });
-        net.Run(3_000);
-        Fill(net, 1_024);
-        net.Replicas[0].Definitions.PutIndexes(("more", Text)).ShouldEndWith("upgrade all nodes to protocol 17");
-        net.Replicas.ShouldAllBe(static r => r.Upgrades.Own.Required == ProtocolVersion.LastingFaults);
-
-        foreach (var replica in net.Replicas)
-            replica.Upgrades.Limit = 0;
-        net.Run(3_000);
-        Put(net, net.Replicas[0], "more", Text);
-        net.DeliverAll();
-
-        foreach (var replica in net.Replicas)
-            Restart(net, replica).Definitions.Current.Indexes.Count().ShouldBe(1_025);
-    }
-
     [Theory]
     [InlineData(1, 3)]
     [InlineData(2, 2)]

@@ -24,6 +24,7 @@ public sealed class BackfillsTests
         _bench.Hear(PartBench.StatusOf(4, All));
         _bench.Origins.Of(new(2)).Add(1, 1, 10);
         _bench.Origins.Of(new(2)).Add(3, 3, 30);
+        _bench.Context.Outbox.Clear();
     }
 
     [Fact]
@@ -105,7 +106,6 @@ public sealed class BackfillsTests
     public void A_peer_that_has_completed_a_round_trip_is_asked_before_one_that_has_not_yet()
     {
         var context = _bench.Context;
-        context.StoredProtocol.Activate(context.StoredProtocol.Cluster, ProtocolVersion.PeerHealth);
         foreach (var holder in (int[])[2, 3, 4])
             _bench.Hear(PartBench.StatusOf(holder, All) with { Protocol = context.Protocol() });
         _backfills.RequestAll();

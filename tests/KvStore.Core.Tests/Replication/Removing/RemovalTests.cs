@@ -222,13 +222,6 @@ public sealed class RemovalTests
     }
 
     [Fact]
-    public void A_removal_waits_for_the_upgrade()
-    {
-        using var cluster = Formed(2, Durable with { ProtocolLimit = ProtocolVersion.LastingFaults });
-        cluster.Replicas[0].Removals.Start("n2").Detail.ShouldContain("needs protocol 17");
-    }
-
-    [Fact]
     public void The_last_node_with_a_data_folder_is_refused()
     {
         using var cluster = Formed(1);

@@ -88,15 +88,12 @@ public sealed class ReturningRenewalTests : IDisposable
     [Fact]
     public void Without_the_old_deadline_the_values_are_set_aside_and_other_writes_are_merged()
     {
-        Run(
-            new(with: static s => s with { ProtocolLimit = ProtocolVersion.LastingFaults }),
-            "cut renew write snapshot diverge restart");
+        Run(new(), "cut renew write snapshot diverge restart-without-notes");
 
         Present().ShouldBeEmpty();
         ReplicaCluster.Get(_stage.Nodes[0], "new").ShouldBe("v");
         Cluster.SetAside(_alone).ShouldHaveSingleItem().Keys.ShouldBe(
             Subjects.SelectMany(static s => s.Names).Select(Encoding.Latin1.GetString), ignoreOrder: true);
-        Cluster.Written(_alone).OfType<RenewalsItem>().ShouldBeEmpty();
     }
 
     [Fact]
@@ -120,16 +117,16 @@ public sealed class ReturningRenewalTests : IDisposable
     }
 
     [Theory]
-    [InlineData(3, ProtocolVersion.LastingFaults, "cut persist diverge restart")]
-    [InlineData(3, ProtocolVersion.LastingFaults, "cut renew persist renew diverge restart")]
-    [InlineData(3, ProtocolVersion.LastingFaults, "cut persist snapshot diverge restart")]
-    [InlineData(3, 0, "cut fill persist diverge")]
-    [InlineData(5, 0, "cut persist-at-peer diverge")]
-    [InlineData(5, 0, "cut compacted-persist-at-peer diverge")]
-    [InlineData(5, 0, "cut renew persist-at-peer renew persist diverge restart")]
-    public void Without_its_note_a_value_that_PERSIST_writes_again_is_listed(int replicas, int protocol, string steps)
+    [InlineData(3, "cut persist diverge restart-without-notes")]
+    [InlineData(3, "cut renew persist renew diverge restart-without-notes")]
+    [InlineData(3, "cut persist snapshot diverge restart-without-notes")]
+    [InlineData(3, "cut fill persist diverge")]
+    [InlineData(5, "cut persist-at-peer diverge")]
+    [InlineData(5, "cut compacted-persist-at-peer diverge")]
+    [InlineData(5, "cut renew persist-at-peer renew persist diverge restart")]
+    public void Without_its_note_a_value_that_PERSIST_writes_again_is_listed(int replicas, string steps)
     {
-        Run(Evicting(replicas, protocol), steps);
+        Run(Evicting(replicas), steps);
 
         Present().ShouldContain(new Subject(KeyType.None, HourMs));
         ShouldListThePresent();
@@ -166,10 +163,10 @@ public sealed class ReturningRenewalTests : IDisposable
 
     public void Dispose() => _stage.Dispose();
 
-    private static AbsenceStage Evicting(int replicas = 3, int protocol = 0, bool merges = true) => new(
+    private static AbsenceStage Evicting(int replicas = 3, bool merges = true) => new(
         replicas,
         memoryBytes: 1 << 30,
-        with: s => s with { Eviction = EvictionPolicy.VolatileTtl, ProtocolLimit = protocol, MergesOnReturn = merges });
+        with: s => s with { Eviction = EvictionPolicy.VolatileTtl, MergesOnReturn = merges });
 
     private void Run(AbsenceStage stage, string steps)
     {
@@ -209,6 +206,8 @@ public sealed class ReturningRenewalTests : IDisposable
         "begin-snapshot" => () => Cluster.StepSnapshot(_alone),
         "snapshot" => Snapshot,
         "restart" => Restart,
+        // Releases before 0.5.0 did not store them.
+        "restart-without-notes" => RestartWithoutNotes,
         "load" => (Action)Load,
         _ => throw new ArgumentException(step, nameof(step)),
     })();
@@ -287,6 +286,12 @@ public sealed class ReturningRenewalTests : IDisposable
             Cluster.StepSnapshot(_alone);
         while (Cluster.IsSnapshotting(_alone));
         Cluster.Turn(_alone, static _ => { });
+    }
+
+    private void RestartWithoutNotes()
+    {
+        Cluster.RestoreCopy(_alone.Incarnation, [.. Cluster.Written(_alone).Where(static i => i is not RenewalsItem)]);
+        Restart();
     }
 
     private void Restart()

@@ -142,7 +142,6 @@ public sealed class ReturningReplicaTests
 
     [Theory]
     [InlineData(MergeObstacle.Setting)]
-    [InlineData(MergeObstacle.OldProtocol)]
     [InlineData(MergeObstacle.Flush)]
     [Trait("Category", "Gate")]
     public void If_it_may_not_merge_it_applies_nothing_and_sets_all_aside(MergeObstacle obstacle)
@@ -150,7 +149,6 @@ public sealed class ReturningReplicaTests
         using var stage = new AbsenceStage(with: settings => settings with
         {
             MergesOnReturn = obstacle != MergeObstacle.Setting,
-            ProtocolLimit = obstacle == MergeObstacle.OldProtocol ? ProtocolVersion.AutomaticForgetting : 0,
         });
         stage.Write(0, "from", "v");
         stage.Outvote(2);
@@ -166,8 +164,7 @@ public sealed class ReturningReplicaTests
         stage.Cluster.Replicas.ShouldAllBe(static r => r.Data.Count == 1 && ReplicaCluster.Get(r, "from") == "v");
         stage.Cluster.SetAside(stage.Nodes[2]).ShouldHaveSingleItem().Keys.ShouldBe(["to", "-from"]);
         stage.Nodes[2].Returns.Held.Last!.Obstacle.ShouldBe(obstacle);
-        stage.Cluster.Written(stage.Nodes[2]).OfType<ReturnItem>().Any()
-            .ShouldBe(obstacle != MergeObstacle.OldProtocol);
+        stage.Cluster.Written(stage.Nodes[2]).OfType<ReturnItem>().ShouldNotBeEmpty();
     }
 
     [Fact]

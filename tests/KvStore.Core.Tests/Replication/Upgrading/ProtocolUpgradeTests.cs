@@ -32,6 +32,21 @@ public sealed class ProtocolUpgradeTests : IDisposable
         AllShouldUse(New);
     }
 
+    [Theory]
+    [InlineData(0, New)]
+    [InlineData(Old, Old)]
+    [InlineData(ProtocolVersion.Oldest - 1, New)]
+    public void A_new_cluster_serves_from_the_start_at_the_newest_version_within_its_limit(int limit, byte expected)
+    {
+        _net.Told = settings => settings with { NewestProtocol = New, ProtocolLimit = limit };
+        var node = _net.Start();
+
+        for (var ms = 0; ms < SettleMs && !node.Ready; ms++)
+            _net.Run(1);
+
+        AllShouldUse(expected);
+    }
+
     [Fact]
     public void A_limit_on_one_node_holds_the_version_and_never_lowers_it()
     {

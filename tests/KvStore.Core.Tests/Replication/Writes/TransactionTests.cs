@@ -10,8 +10,6 @@ namespace KvStore.Core.Tests.Replication.Writes;
 public sealed class TransactionTests
 {
     private static readonly ReplicaSettings Settings = new() { MessageBytes = 1_000, LongestMessageBytes = 10_000 };
-    private static readonly ReplicaSettings Framed =
-        Settings with { ProtocolLimit = ProtocolVersion.AutomaticForgetting };
 
     [Fact]
     public void However_much_a_transaction_writes_it_is_one_message()
@@ -57,46 +55,6 @@ public sealed class TransactionTests
         ReplicaCluster.Set(replica, "next", "v");
         replica.Flush();
         Published(replica).ShouldBe([(1, 2)]);
-    }
-
-    [Fact]
-    public void A_transaction_that_exceeds_a_frame_is_one_log_item_and_is_applied_with_its_last_part()
-    {
-        using var cluster = new ReplicaCluster(2, Framed with { Durable = true });
-        cluster.Run(2_000);
-        var (writer, peer) = (cluster.Replicas[0], cluster.Replicas[1]);
-        var logged = new List<int>();
-        cluster.Logged = (_, item) => logged.AddRange(item is MutationsItem m ? [m.Message.Count] : []);
-
-        cluster.Turn(writer, static replica => Commit(replica, keys: 5));
-
-        var parts = cluster.UnderWay.Select(static m => m.Message).OfType<MutationsPart>().Distinct().ToList();
-        parts.Select(static part => part.Part.Count).ShouldBe([2, 2, 1]);
-        foreach (var part in parts)
-        {
-            peer.Data.Count.ShouldBe(0);
-            cluster.Turn(peer, replica => replica.Receive(part));
-        }
-        peer.Data.Count.ShouldBe(5);
-        logged.ShouldBe([5, 5]);
-    }
-
-    [Fact]
-    public void A_transaction_of_which_a_part_is_lost_is_backfilled_whole()
-    {
-        using var cluster = new ReplicaCluster(2, Framed);
-        cluster.Run(2_000);
-        var peer = cluster.Replicas[1];
-        cluster.Loses = static (_, _, message) => message is MutationsPart { Part.First: 3 };
-        cluster.Turn(cluster.Replicas[0], static replica => Commit(replica, keys: 5));
-        cluster.DeliverAll();
-        peer.Data.Count.ShouldBe(0);
-
-        cluster.Loses = static (_, _, _) => false;
-        cluster.Run(3_000);
-
-        peer.Data.Count.ShouldBe(5);
-        peer.Status.Counters.Received.ShouldBe(5);
     }
 
     [Fact]

@@ -55,9 +55,6 @@ public sealed record DigestReply(
     /// <summary>As in the request.</summary>
     public SlotSet Slots { get; init; } = SlotSet.All;
 
-    /// <inheritdoc/>
-    public override byte SinceProtocol => Flushes.HasDatabases ? ProtocolVersion.OneCapacity : base.SinceProtocol;
-
     /// <summary>How many digests an answer for these slots of <paramref name="partition"/> has.</summary>
     public static int CountOf(int partition, SlotSet slots) =>
         partition == DigestRequest.Root ? Keyspace.Partitions : slots.Count;
@@ -157,9 +154,6 @@ public sealed record TransferChunk(
 
     /// <summary>As in <see cref="DigestReply"/>.</summary>
     public IReadOnlyList<int> Suspects { get; init; } = [];
-
-    /// <inheritdoc/>
-    public override byte SinceProtocol => Flushes.HasDatabases ? ProtocolVersion.OneCapacity : base.SinceProtocol;
 }
 
 /// <summary>The donor can't donate: it is loading itself. If it is lost, the time-out tells.</summary>

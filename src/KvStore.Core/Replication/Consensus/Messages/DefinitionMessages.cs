@@ -9,15 +9,7 @@ namespace KvStore.Core.Replication.Messages;
 /// <param name="Number">Grows with each confirmation that the sender begins.</param>
 /// <param name="Definitions">The hash of its <see cref="DefinitionSet"/>.</param>
 public sealed record DefinitionsQuestion(IncarnationId Replica, ulong Registry, long Number, ulong Definitions)
-    : PeerMessage
-{
-    /// <inheritdoc/>
-    public override byte SinceProtocol => ProtocolVersion.LastingFaults;
-}
+    : PeerMessage;
 
 /// <summary>Answers a <see cref="DefinitionsQuestion"/>. If it is lost, the next question causes another.</summary>
-public sealed record DefinitionsStored(IncarnationId Replica, ulong Registry, long Number) : PeerMessage
-{
-    /// <inheritdoc/>
-    public override byte SinceProtocol => ProtocolVersion.LastingFaults;
-}
+public sealed record DefinitionsStored(IncarnationId Replica, ulong Registry, long Number) : PeerMessage;

@@ -50,15 +50,12 @@ public sealed record Accepted(IncarnationId Replica, ulong Registry, VersionStam
 public sealed record Outbid(IncarnationId Replica, ulong Registry, VersionStamp Term)
     : QuorumMessage(Replica, Registry, Term);
 
-/// <summary>Asks for the part of an omitted entry of a term that begins at number <paramref name="From"/>.</summary>
-public sealed record TailRequest(IncarnationId Replica, ulong Registry, VersionStamp Term, long From)
+/// <summary>Asks for the omitted entry of a term that begins at <paramref name="Number"/>.</summary>
+public sealed record TailRequest(IncarnationId Replica, ulong Registry, VersionStamp Term, long Number)
     : QuorumMessage(Replica, Registry, Term);
 
-/// <summary>
-/// Answers a <see cref="TailRequest"/>, as long as that entry is the sender's tail. From protocol 17 on, its one part
-/// is the whole entry.
-/// </summary>
-public sealed record TailPart(IncarnationId Replica, ulong Registry, VersionStamp Term, MutationsPart Part)
+/// <summary>Answers a <see cref="TailRequest"/>, as long as that entry is the sender's tail.</summary>
+public sealed record TailEntry(IncarnationId Replica, ulong Registry, VersionStamp Term, Mutations Entry)
     : QuorumMessage(Replica, Registry, Term);
 
 /// <summary>
@@ -72,11 +69,7 @@ public sealed record TailPart(IncarnationId Replica, ulong Registry, VersionStam
 /// <param name="Dependencies">As in <see cref="Mutations"/>.</param>
 public sealed record Decided(
     IncarnationId Replica, ulong Registry, VersionStamp Term, long Number, VersionVector Dependencies)
-    : QuorumMessage(Replica, Registry, Term)
-{
-    /// <inheritdoc/>
-    public override byte SinceProtocol => ProtocolVersion.LastingFaults;
-}
+    : QuorumMessage(Replica, Registry, Term);
 
 /// <summary>Identifies an entry by the number of its first mutation and the term in which it was proposed.</summary>
 public readonly record struct EntryName(long Number, VersionStamp Term);

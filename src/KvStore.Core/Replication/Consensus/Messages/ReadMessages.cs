@@ -4,11 +4,7 @@ namespace KvStore.Core.Replication.Messages;
 
 /// <summary>Asks the leader for its position, or a voter for its promise. The follower repeats it if need be.</summary>
 public sealed record ReadQuestion(IncarnationId Replica, ulong Registry, long Number)
-    : QuorumMessage(Replica, Registry, VersionStamp.None)
-{
-    /// <inheritdoc/>
-    public override byte SinceProtocol => ProtocolVersion.PeerHealth;
-}
+    : QuorumMessage(Replica, Registry, VersionStamp.None);
 
 /// <summary>Answers a <see cref="ReadQuestion"/>. It promises nothing, and so needs no disk.</summary>
 /// <param name="Replica">The sender.</param>
@@ -25,11 +21,7 @@ public sealed record ReadAnswer(
     IncarnationId Asker,
     long Number,
     bool Votes,
-    ReadPosition? Position) : QuorumMessage(Replica, Registry, Term)
-{
-    /// <inheritdoc/>
-    public override byte SinceProtocol => ProtocolVersion.PeerHealth;
-}
+    ReadPosition? Position) : QuorumMessage(Replica, Registry, Term);
 
 /// <summary>The leader's state at the instant at which a follower's reads take effect.</summary>
 /// <param name="Applied">The mutations that the follower must have.</param>

@@ -11,11 +11,8 @@ namespace KvStore.Core.Replication.Messages;
 public sealed record ValuesRequest(
     IncarnationId Replica, long Id, long Number, IReadOnlyList<ReadOnlyMemory<byte>> Names) : PeerMessage
 {
-    /// <summary>The id that asks for a cold value which the sender can't read. Older nodes have no answer.</summary>
+    /// <summary>The id that asks for a cold value which the sender can't read.</summary>
     public const long ForDamaged = long.MaxValue;
-
-    /// <inheritdoc/>
-    public override byte SinceProtocol => ProtocolVersion.LastingFaults;
 }
 
 /// <summary>Answers a <see cref="ValuesRequest"/>, as long as its entry is undecided at the sender.</summary>
@@ -25,8 +22,4 @@ public sealed record ValuesRequest(
 /// <param name="Count">The number of records.</param>
 /// <param name="Records">The values.</param>
 public sealed record ValuesReply(
-    IncarnationId Replica, long Id, long Answered, int Count, ReadOnlyMemory<byte> Records) : PeerMessage
-{
-    /// <inheritdoc/>
-    public override byte SinceProtocol => ProtocolVersion.LastingFaults;
-}
+    IncarnationId Replica, long Id, long Answered, int Count, ReadOnlyMemory<byte> Records) : PeerMessage;

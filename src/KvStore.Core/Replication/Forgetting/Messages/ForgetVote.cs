@@ -4,8 +4,4 @@ namespace KvStore.Core.Replication.Messages;
 /// <param name="Replica">The voter.</param>
 /// <param name="Registry">The hash of the registry under which it votes.</param>
 /// <param name="Absent">The replicas.</param>
-public sealed record ForgetVote(IncarnationId Replica, ulong Registry, IReadOnlyList<ReplicaId> Absent) : PeerMessage
-{
-    /// <inheritdoc/>
-    public override byte SinceProtocol => ProtocolVersion.AutomaticForgetting;
-}
+public sealed record ForgetVote(IncarnationId Replica, ulong Registry, IReadOnlyList<ReplicaId> Absent) : PeerMessage;

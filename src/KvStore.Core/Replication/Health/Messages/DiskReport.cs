@@ -33,10 +33,6 @@ public enum DiskCondition : byte
 public sealed record DiskReport(IncarnationId Replica, DiskCondition Condition, long DelayMs, bool IsStuck)
     : PeerMessage
 {
-    /// <inheritdoc/>
-    public override byte SinceProtocol =>
-        Condition == DiskCondition.Short ? ProtocolVersion.OneCapacity : ProtocolVersion.LastingFaults;
-
     /// <summary>True while its current or last sync is slow: the peers should sync and report too.</summary>
     public bool AsksPeers { get; init; }
 

@@ -15,17 +15,8 @@ public sealed record ReachReport(
     IncarnationId Replica, IncarnationId Receiver, long Sequence, long SentMs, long EchoMs, Reach Reach,
     IReadOnlyCollection<IncarnationId> Voters) : PeerMessage
 {
-    /// <summary>Null before protocol 17.</summary>
-    public HealthVerdict? Verdict { get; init; }
-
-    /// <inheritdoc/>
-    public override byte SinceProtocol => Verdict switch
-    {
-        null => ProtocolVersion.LastingFaults,
-        { DiskLeftBytes: > 0 } => ProtocolVersion.OneCapacity,
-        { DiskCeilingBytes: 0, WriteBytes: 0, HotCeilingBytes: 0, AsksForReport: false } => ProtocolVersion.PeerHealth,
-        _ => ProtocolVersion.SafeTogether,
-    };
+    /// <summary>The sender's view of the link, and its limits.</summary>
+    public HealthVerdict Verdict { get; init; }
 }
 
 /// <summary>Lets both ends of a slow link tell which of them is at fault.</summary>
@@ -33,27 +24,19 @@ public sealed record ReachReport(
 /// <param name="SenderIsBusy">True if work explains the sender's delays.</param>
 /// <param name="BacklogMs">How long its data waits on the way to a majority. A report overtakes that data.</param>
 /// <param name="CeilingBytes">The size of the keyspace that the sender has memory for; 0 if unknown.</param>
-/// <param name="DiskCeilingBytes">The data that its disk was given room for; 0 for none, and before 19.</param>
-/// <param name="WriteBytes">The longest atomic write that it has memory for; 0 if unknown, and before 19.</param>
-/// <param name="HotCeilingBytes">Its room for data that can't be cold; 0 without cold values, and before 19.</param>
-/// <param name="AsksForReport">The receiver's report is overdue, and it should send one now. From 19 on.</param>
+/// <param name="DiskCeilingBytes">The data that its disk was given room for; 0 for none.</param>
+/// <param name="WriteBytes">The longest atomic write that it has memory for; 0 if unknown.</param>
+/// <param name="HotCeilingBytes">Its room for data that can't be cold; 0 without cold values.</param>
+/// <param name="AsksForReport">The receiver's report is overdue, and it should send one now.</param>
 public readonly record struct HealthVerdict(
     bool ReceiverLags, bool SenderIsBusy, long BacklogMs, long CeilingBytes, long DiskCeilingBytes = 0,
     long WriteBytes = 0, long HotCeilingBytes = 0, bool AsksForReport = false)
 {
-    /// <summary>The room that other files have left on its disk; the maximum if unknown. From 20 on.</summary>
+    /// <summary>The room that other files have left on its disk; the maximum if unknown.</summary>
     public long DiskLeftBytes { get; init; }
 
-    /// <summary>By how much holes lower the ceilings of its memory until it has compacted them. From 20 on.</summary>
+    /// <summary>By how much holes lower the ceilings of its memory until it has compacted them.</summary>
     public long HoleBytes { get; init; }
-
-    /// <summary>Leaves out what a protocol cannot send.</summary>
-    internal HealthVerdict For(byte protocol) => protocol switch
-    {
-        >= ProtocolVersion.OneCapacity => this,
-        ProtocolVersion.SafeTogether => this with { DiskLeftBytes = 0, HoleBytes = 0 },
-        _ => new(ReceiverLags, SenderIsBusy, BacklogMs, CeilingBytes),
-    };
 }
 
 /// <summary>How well a replica is connected.</summary>

@@ -32,11 +32,7 @@ public sealed record LeaderMove(IncarnationId Successor) : PeerMessage;
 /// </summary>
 /// <param name="Replica">The sender.</param>
 /// <param name="BatchesPerSecond">The batches of its clients that needed the leader.</param>
-public sealed record ClientLoad(IncarnationId Replica, long BatchesPerSecond) : PeerMessage
-{
-    /// <inheritdoc/>
-    public override byte SinceProtocol => ProtocolVersion.OneRedis;
-}
+public sealed record ClientLoad(IncarnationId Replica, long BatchesPerSecond) : PeerMessage;
 
 /// <summary>
 /// The sender is alive, but a long command keeps it from sending its status. If several in a row are lost, its

@@ -11,7 +11,4 @@ public sealed record ForkNotice(ReplicaId Replica, ReplicaId Abandoned, long Num
 {
     /// <summary>No commit has this number.</summary>
     public const long Choice = 0;
-
-    /// <inheritdoc/>
-    public override byte SinceProtocol => ProtocolVersion.LastingFaults;
 }

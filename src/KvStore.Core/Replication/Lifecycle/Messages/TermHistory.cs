@@ -5,8 +5,4 @@ namespace KvStore.Core.Replication.Messages;
 /// since. It is sent when two replicas meet, until their registries agree, and before a sync session. The receiver
 /// merges no registry without it, so a loss there only causes a delay.
 /// </summary>
-public sealed record TermHistory(IncarnationId Replica, OriginMark[] Starts) : PeerMessage
-{
-    /// <inheritdoc/>
-    public override byte SinceProtocol => ProtocolVersion.PeerHealth;
-}
+public sealed record TermHistory(IncarnationId Replica, OriginMark[] Starts) : PeerMessage;

@@ -13,7 +13,7 @@ namespace KvStore.Core.Replication.Messages;
 //                   flags 1 (1 durable, 2 forgotten, 4 complete, 8 keeps its vote),
 //                   vote changes 2, name 1 + UTF-8, cutoff 16, first identity 8
 //
-// A registry is written in the oldest version that can express it, so that peers of earlier releases can read it.
+// A registry is written in the oldest version that can express it, because release 0.8.0 hashes those bytes.
 //
 // * Version 6 has no floor.
 // * Version 5 also has neither flag 8 nor first identities.
@@ -37,15 +37,6 @@ public sealed partial class ReplicaRegistry
     private const byte KeepsVoteFlag = 8;
     private const int HeadBytes = 19;
     private const int SmallestEntryBytes = 26;
-
-    /// <summary>The first protocol version that can read it.</summary>
-    internal byte? SinceProtocol => _bytes[0] switch
-    {
-        FormatVersion => ProtocolVersion.PeerHealth,
-        VersionWithoutFloor => ProtocolVersion.LastingFaults,
-        VersionWithoutReservedVotes => ProtocolVersion.AutomaticForgetting,
-        _ => null,
-    };
 
     /// <summary>Reads the bytes of a registry.</summary>
     /// <exception cref="FormatException">They are not a valid registry.</exception>

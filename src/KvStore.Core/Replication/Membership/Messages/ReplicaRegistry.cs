@@ -204,8 +204,4 @@ public sealed partial class ReplicaRegistry
 /// Who may hold data, as the sender knows it: sent where a status shows that the receiver knows something else. If it
 /// is lost, the next status shows it again.
 /// </summary>
-public sealed record RegistryUpdate(IncarnationId Replica, ReplicaRegistry Registry) : PeerMessage
-{
-    /// <inheritdoc/>
-    public override byte SinceProtocol => Registry.SinceProtocol ?? base.SinceProtocol;
-}
+public sealed record RegistryUpdate(IncarnationId Replica, ReplicaRegistry Registry) : PeerMessage;

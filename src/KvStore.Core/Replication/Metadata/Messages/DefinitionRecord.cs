@@ -4,9 +4,8 @@ using KvStore.Core.Binary;
 namespace KvStore.Core.Replication.Messages;
 
 /// <summary>
-/// The definitions that a request has changed, in its entry of consensus from protocol 17 on, and among a leader's
-/// mutations from protocol 20 on. It is a receipt of no caller. Unlike a <see cref="RegistryDecision"/>, it is never a
-/// committed entry's last record.
+/// The definitions that a request has changed, in its entry of consensus or among a leader's mutations. It is a
+/// receipt of no caller. Unlike a <see cref="RegistryDecision"/>, it is never a committed entry's last record.
 /// <code>zero 8, head 4 + bytes, tree of indexes</code>
 /// </summary>
 public static class DefinitionRecord

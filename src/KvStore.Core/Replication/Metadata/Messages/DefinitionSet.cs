@@ -8,11 +8,11 @@ namespace KvStore.Core.Replication.Messages;
 /// <summary>
 /// The users, settings, libraries and indexes that were defined at run time: an immutable last-writer-wins map.
 /// <code>
-///   version     1   1, or 2 if the set is split (from protocol 17 on)
+///   version     1   1, or 2 if the set is split
 ///   count       2   little-endian like all below
 ///   definition  clock 8, stored name 1 + UTF-8, text 2 + UTF-8; ordered by stored name
 ///   library     a definition whose text is 4 + bytes
-///   index       likewise, from protocol 16 on; only in version 1
+///   index       likewise; only in version 1
 /// </code>
 /// A stored name is the name after the spaces of its <see cref="DefinitionKind"/>.
 /// </summary>
@@ -52,7 +52,7 @@ public sealed class DefinitionSet
     /// <summary><see cref="MaxIndexes"/> for a set that is not split.</summary>
     public const int MaxUnsplitIndexes = MaxDeleted;
 
-    /// <summary>Begins the name of a setting that is a note: from protocol 20 on, a fact about users.</summary>
+    /// <summary>Begins the name of a setting that is a note: a fact about users.</summary>
     internal const string NotePrefix = "#";
 
     // Only the latest deletions are remembered. A node that has missed more may bring a definition back.
@@ -123,10 +123,6 @@ public sealed class DefinitionSet
 
     /// <summary>Whether it has a library or index, which every backup includes.</summary>
     internal bool HasBackupContents => Libraries.Any() || HasIndexes;
-
-    /// <summary>The protocol that a node needs to read it; null if any will do.</summary>
-    internal byte? SinceProtocol =>
-        IsSplit ? ProtocolVersion.PeerHealth : IndexTree.Count > 0 ? ProtocolVersion.LastingFaults : null;
 
     /// <summary>The text of an index or alias; empty if there is none.</summary>
     public string FindIndex(string name) => IndexTree.Find(name)?.Text ?? "";
@@ -318,8 +314,4 @@ public sealed class DefinitionSet
 /// The head of the sender's definitions. It is broadcast after a change, and sent to a peer whose status has another
 /// hash. If it is lost, the next status causes another.
 /// </summary>
-public sealed record UsersUpdate(IncarnationId Replica, DefinitionSet Definitions) : PeerMessage
-{
-    /// <inheritdoc/>
-    public override byte SinceProtocol => Definitions.SinceProtocol ?? base.SinceProtocol;
-}
+public sealed record UsersUpdate(IncarnationId Replica, DefinitionSet Definitions) : PeerMessage;

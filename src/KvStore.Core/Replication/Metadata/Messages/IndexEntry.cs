@@ -36,7 +36,7 @@ internal sealed class IndexEntry(Definition definition)
 
     public static ulong HashOf(string text) => ByteHash.Of(MemoryMarshal.AsBytes(text.AsSpan()), HashSeed);
 
-    /// <summary>The deletion to forget first. Of equal clocks it has the greater name, as in release 0.4.0.</summary>
+    /// <summary>The deletion to forget first. Of equal clocks it has the greater name.</summary>
     public static IndexEntry? Older(IndexEntry? one, IndexEntry? other) =>
         one is null || other is null ? one ?? other
         : one.Definition.Clock != other.Definition.Clock ? one.Definition.Clock < other.Definition.Clock ? one : other

@@ -12,20 +12,13 @@ public readonly record struct IndexDigest(int Node, ulong Hash);
 /// <param name="Replica">The sender.</param>
 /// <param name="Lineage">That of its slot map; 0 without one.</param>
 /// <param name="Changes">To be merged.</param>
-public sealed record IndexUpdate(IncarnationId Replica, ulong Lineage, IndexTree Changes) : PeerMessage
-{
-    /// <inheritdoc/>
-    public override byte SinceProtocol => ProtocolVersion.PeerHealth;
-}
+public sealed record IndexUpdate(IncarnationId Replica, ulong Lineage, IndexTree Changes) : PeerMessage;
 
 /// <summary>Asks for those of some subtrees that differ. If it or its answer is lost, the pull starts again.</summary>
 public sealed record IndexRequest(IncarnationId Replica, IReadOnlyList<IndexDigest> Subtrees) : PeerMessage
 {
     /// <summary>Identifies a step of a pull. A retry has the same number.</summary>
     public long Number { get; init; }
-
-    /// <inheritdoc/>
-    public override byte SinceProtocol => ProtocolVersion.PeerHealth;
 }
 
 /// <summary>Answers an <see cref="IndexRequest"/>.</summary>
@@ -36,7 +29,4 @@ public sealed record IndexAnswer(IndexUpdate Update, IReadOnlyList<IndexDigest> 
 {
     /// <summary>That of the request.</summary>
     public long Number { get; init; }
-
-    /// <inheritdoc/>
-    public override byte SinceProtocol => ProtocolVersion.PeerHealth;
 }

@@ -2,11 +2,7 @@ namespace KvStore.Core.Replication.Messages;
 
 /// <summary>A message of <see cref="CopyWait"/>. A client waits for it, so it travels as those of links do.</summary>
 /// <param name="Replica">The sender.</param>
-public abstract record CopyMessage(IncarnationId Replica) : PeerMessage
-{
-    /// <inheritdoc/>
-    public override byte SinceProtocol => ProtocolVersion.SafeTogether;
-}
+public abstract record CopyMessage(IncarnationId Replica) : PeerMessage;
 
 /// <summary>
 /// "Tell me when you have logged my mutations up to <paramref name="Number"/>." It follows those mutations, and is
@@ -24,8 +20,4 @@ public sealed record CopyConfirmation(IncarnationId Replica, IncarnationId Origi
 /// Mutations for the peer that is about to be asked for their copy, ahead of their publication. If it is lost, that
 /// publication brings them.
 /// </summary>
-public sealed record EarlyMutations(Mutations Mutations) : CopyMessage(Mutations.Origin)
-{
-    /// <inheritdoc/>
-    public override byte SinceProtocol => Capability.EarlyMutations.Since;
-}
+public sealed record EarlyMutations(Mutations Mutations) : CopyMessage(Mutations.Origin);

@@ -39,12 +39,6 @@ public sealed record Mutations(IncarnationId Origin, long First, int Count, Read
 }
 
 /// <summary>
-/// A part of mutations <paramref name="First"/> … <paramref name="Last"/>, which must be applied together and do not
-/// fit into one message. If one is lost, no part is applied, and the gap shows in the numbers.
-/// </summary>
-public sealed record MutationsPart(long First, long Last, Mutations Part) : PeerMessage;
-
-/// <summary>
 /// "I hold everything of <paramref name="Origin"/> up to <paramref name="Applied"/>." Sent to that origin. Cumulative,
 /// so that one that is lost is made good by the next.
 /// </summary>

@@ -30,11 +30,7 @@ public enum RemovalStep : byte
 
 /// <summary>Asks a node to remove itself. If it is lost, the operator's tool sees no progress and asks again.</summary>
 /// <param name="Target">The process, so that a late request does not reach its successor.</param>
-public sealed record RemovalRequest(IncarnationId Target) : PeerMessage
-{
-    /// <inheritdoc/>
-    public override byte SinceProtocol => ProtocolVersion.PeerHealth;
-}
+public sealed record RemovalRequest(IncarnationId Target) : PeerMessage;
 
 /// <summary>
 /// Tells the peers which step a removal needs them for. It is repeated, so a loss only delays it. A peer answers with
@@ -43,8 +39,4 @@ public sealed record RemovalRequest(IncarnationId Target) : PeerMessage
 /// <param name="Replica">The node that is being removed.</param>
 /// <param name="Step">Its step.</param>
 /// <param name="Detail">What the step waits for; without a step, why the removal was refused.</param>
-public sealed record RemovalReport(IncarnationId Replica, RemovalStep Step, string Detail) : PeerMessage
-{
-    /// <inheritdoc/>
-    public override byte SinceProtocol => ProtocolVersion.PeerHealth;
-}
+public sealed record RemovalReport(IncarnationId Replica, RemovalStep Step, string Detail) : PeerMessage;

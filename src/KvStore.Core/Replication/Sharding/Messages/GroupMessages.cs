@@ -98,22 +98,6 @@ public sealed record NodeHeartbeat(IncarnationId Replica, long Sequence, string 
 
     /// <summary>Whether it has all of these traits.</summary>
     public bool Is(NodeTraits traits) => (Traits & traits) == traits;
-
-    /// <inheritdoc/>
-    public override byte SinceProtocol =>
-        HasColdTier
-        || Databases.Any(static d => d.Database >= StorageKey.FirstDatabases)
-        || Crossings.Any(static c => c.Database >= StorageKey.FirstDatabases)
-            ? ProtocolVersion.OneRedis
-            : base.SinceProtocol;
-
-    internal NodeHeartbeat ForOlderNodes() => this with
-    {
-        HasColdTier = false,
-        ColdBytes = 0,
-        Databases = [.. Databases.Where(static d => d.Database < StorageKey.FirstDatabases)],
-        Crossings = [.. Crossings.Where(static c => c.Database < StorageKey.FirstDatabases)],
-    };
 }
 
 /// <summary>A pin that a command needs, because it uses keys of several slots.</summary>
@@ -204,10 +188,6 @@ public sealed record MapUpdate(IncarnationId Replica, SlotMap Map) : GroupMessag
 {
     /// <summary>The sender's definitions if they have changed or the receiver may have others, or null.</summary>
     public DefinitionSet? Definitions { get; init; }
-
-    /// <inheritdoc/>
-    public override byte SinceProtocol =>
-        Map.Pins.HasFurtherDatabases ? ProtocolVersion.OneRedis : Definitions?.SinceProtocol ?? base.SinceProtocol;
 }
 
 /// <summary>A round of Paxos for the map of one epoch. It is repeated until it is answered.</summary>
@@ -263,12 +243,7 @@ public sealed record SyncRequest(VersionVector Position) : GroupMessage;
 /// <param name="IsLast">True if the ranges are fenced, and no change follows.</param>
 /// <param name="Records">The <see cref="MovedRecord"/>s, checked when it was decoded.</param>
 public sealed record SlotChunk(long Attempt, long Number, ulong Clock, bool IsLast, ReadOnlyMemory<byte> Records)
-    : GroupMessage
-{
-    /// <inheritdoc/>
-    public override byte SinceProtocol =>
-        MovedRecord.HasRunOrDeadline(Records) ? ProtocolVersion.PeerHealth : base.SinceProtocol;
-}
+    : GroupMessage;
 
 /// <summary>
 /// A move's sender asks all nodes to hold the writers that outrun it. It replaces the last one, and lapses unless it is
@@ -281,9 +256,6 @@ public sealed record MoveHold(long Attempt, bool HoldsAll, IReadOnlyList<ulong> 
 {
     /// <summary>Their count takes one byte.</summary>
     internal const int MaxKeys = byte.MaxValue;
-
-    /// <inheritdoc/>
-    public override byte SinceProtocol => ProtocolVersion.PeerHealth;
 
     internal static ulong HashOf(ReadOnlySpan<byte> key) => ContentHash.OfValue(key);
 }

@@ -19,8 +19,8 @@ internal enum MovedKind : byte
 /// <code>
 /// deletion  name block, 0
 /// value     name block, 1, deadline 8, value block
-/// run       prefix block, 2, members block          since protocol 17
-/// deadline  key block, 3, deadline 8                since protocol 17
+/// run       prefix block, 2, members block
+/// deadline  key block, 3, deadline 8
 /// </code>
 /// </summary>
 /// <param name="Name">The storage key of a key or a member.</param>
@@ -94,15 +94,5 @@ public readonly record struct MovedRecord(ReadOnlyMemory<byte> Name, ReadOnlyMem
             if (Read(ref from) is { Kind: MovedKind.Run } record && !record.Run.IsWellFormed())
                 throw from.Malformed("an impossible moved run");
         }
-    }
-
-    internal static bool HasRunOrDeadline(ReadOnlyMemory<byte> records)
-    {
-        for (var from = new ByteReader(records, "moved records"); !from.IsEmpty;)
-        {
-            if (Read(ref from).Kind >= MovedKind.Run)
-                return true;
-        }
-        return false;
     }
 }

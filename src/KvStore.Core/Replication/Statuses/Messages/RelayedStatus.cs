@@ -6,8 +6,4 @@ namespace KvStore.Core.Replication.Messages;
 /// </summary>
 /// <param name="Replica">The sender, which hears both ends.</param>
 /// <param name="Status">The last status of the other end.</param>
-public sealed record RelayedStatus(IncarnationId Replica, ReplicaStatus Status) : PeerMessage
-{
-    /// <inheritdoc/>
-    public override byte SinceProtocol => Math.Max(ProtocolVersion.LastingFaults, Status.SinceProtocol);
-}
+public sealed record RelayedStatus(IncarnationId Replica, ReplicaStatus Status) : PeerMessage;

@@ -86,7 +86,4 @@ public sealed record ReplicaStatus(
 
     /// <summary>The boundaries that it knows.</summary>
     public IReadOnlyList<Boundary> Boundaries { get; init; } = [];
-
-    /// <inheritdoc/>
-    public override byte SinceProtocol => Boundaries.Count > 0 ? Capability.Boundaries.Since : base.SinceProtocol;
 }

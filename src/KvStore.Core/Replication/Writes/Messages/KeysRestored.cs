@@ -10,8 +10,4 @@ namespace KvStore.Core.Replication.Messages;
 public readonly record struct RestoredKey(byte[] Key, VersionStamp Version, PastUse Use);
 
 /// <summary>The past uses of keys that were restored at the sender. If it is lost, they count as just used.</summary>
-public sealed record KeysRestored(IReadOnlyList<RestoredKey> Keys) : PeerMessage
-{
-    /// <inheritdoc/>
-    public override byte SinceProtocol => ProtocolVersion.SafeTogether;
-}
+public sealed record KeysRestored(IReadOnlyList<RestoredKey> Keys) : PeerMessage;

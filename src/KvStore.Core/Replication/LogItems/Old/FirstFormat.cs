@@ -3,6 +3,12 @@ using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.LogItems;
 
+// Every reader of a log or snapshot passes its items through Convert, so no other code sees an old name.
+//
+// Older data also differs inside values, which only their own types can read: registries (ReplicaRegistry), unsplit
+// definitions (DefinitionSet), a consumer's single time (ConsumerTimes), and numbers that end in E-0 (FieldReader).
+// Old backups are read by BackupKeys.
+
 /// <summary>
 /// Converts items from files of log format 1. There an entry's name is the key as the client gave it, so a key that
 /// begins with 0xFF would be misread as a <see cref="StorageKey"/> of another database or of a collection.
@@ -28,24 +34,6 @@ internal static class FirstFormat
         _ => item,
     };
 
-    /// <summary>
-    /// Whether a name is a key of format 1 that the first release of format 2 copied without converting it. Only names
-    /// that are no valid storage key can be recognised.
-    /// </summary>
-    public static bool IsUnconverted(ReadOnlySpan<byte> name) =>
-        !StorageKey.IsPlain(0, name)
-        && StorageKey.Parse(name) is { IsMember: false, Database: 0 } parsed
-        && (parsed.Key.Length == name.Length || StorageKey.IsPlain(0, parsed.Key));
-
-    /// <summary>The record under the storage key of its name.</summary>
-    public static EntryRecord Convert(scoped in EntryRecord old) => new(
-        old.Kind,
-        old.Version,
-        old.Replaced,
-        old.ExpiresAtMs,
-        new StorageKey(0, old.Key).ToArray(),
-        old.Value);
-
     /// <summary>The records with storage keys as names.</summary>
     public static ReadOnlyMemory<byte> Convert(ReadOnlySpan<byte> records, IncarnationId origin, int format = Version)
     {
@@ -64,7 +52,7 @@ internal static class FirstFormat
 
     // A name that looks like something that its format does not have is an unconverted key.
     private static bool IsOldName(ReadOnlySpan<byte> name, int format) =>
-        format == Version || StorageKey.Parse(name).Collection switch
+        format == Version || IsUnconverted(name) || StorageKey.Parse(name).Collection switch
         {
             _ when StorageKey.DatabaseOf(name) >= StorageKey.FirstDatabases => format < VersionWithChunks,
             KeyType.None or KeyType.Hash => false,
@@ -73,6 +61,12 @@ internal static class FirstFormat
             KeyType.Module or KeyTypes.FieldDeadline => format < VersionWithChunks,
             _ => format < VersionWithAllCollections,
         };
+
+    // The first release of format 2 copied keys of format 1 as they were. Only invalid storage keys can be recognised.
+    private static bool IsUnconverted(ReadOnlySpan<byte> name) =>
+        !StorageKey.IsPlain(0, name)
+        && StorageKey.Parse(name) is { IsMember: false, Database: 0 } parsed
+        && (parsed.Key.Length == name.Length || StorageKey.IsPlain(0, parsed.Key));
 
     private static bool HasOldName(ReadOnlySpan<byte> records, IncarnationId origin, int format)
     {
