@@ -23,7 +23,7 @@ internal enum DowningVerdict : byte
 /// verdicts from views that differ only in who is out of reach. The rules are those of Akka's split brain resolver, but
 /// that no decision spares joining members alone: https://getakka.net/articles/clustering/split-brain-resolver.html
 /// </summary>
-internal abstract record DowningStrategy
+internal closed record DowningStrategy
 {
     /// <summary>The verdict on a view with an unreachable member.</summary>
     public abstract DowningVerdict Decide(SplitView view);

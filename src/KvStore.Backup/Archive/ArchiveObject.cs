@@ -14,7 +14,7 @@ namespace KvStore.Backup.Archive;
 ///   CLUSTER/GROUP/marks/CHAIN/end.TIME.SEGMENT.OFFSET
 /// </code>
 /// </summary>
-internal abstract record ArchiveObject(ChainId Chain)
+internal closed record ArchiveObject(ChainId Chain)
 {
     public const string Marks = "marks";
 

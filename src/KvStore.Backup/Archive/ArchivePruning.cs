@@ -28,7 +28,6 @@ internal static class ArchivePruning
             StartMark mark => mark.Snapshot < first?.Snapshot,
             EndMark mark => mark.TimeMs < endMs,
             Piece piece => piece.Number < (piece.IsSnapshot ? first?.Snapshot : first?.Segment),
-            _ => false,
         });
     }
 }

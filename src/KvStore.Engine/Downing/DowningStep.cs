@@ -1,7 +1,7 @@
 namespace KvStore.Engine.Downing;
 
 /// <summary>A decision of the <see cref="DowningRule"/>.</summary>
-internal abstract record DowningStep
+internal closed record DowningStep
 {
     /// <summary>Down these members. Mark others as terminated first, so that no gossip tells them.</summary>
     public sealed record Down(IReadOnlyList<UniqueAddress> Nodes, string Reason) : DowningStep

@@ -1,7 +1,7 @@
 namespace KvStore.Hocon.Parsing;
 
 /// <summary>One piece of a value as written; several side by side are concatenated when they are resolved.</summary>
-internal abstract record ValuePart(SourcePosition Position);
+internal closed record ValuePart(SourcePosition Position);
 
 /// <summary>
 /// A string or word. <paramref name="IsSpace"/>: whitespace between parts, which counts only between scalars.

@@ -43,7 +43,6 @@ internal static class HealingCodec
         {
             Sighting sighting => Write(to, sighting),
             Move move => Write(to, move),
-            _ => throw new ArgumentException($"There is no encoding of {message.GetType().Name}.", nameof(message)),
         };
         return fits && to.Length <= MaxBytes ? to.ToArray() : null;
     }

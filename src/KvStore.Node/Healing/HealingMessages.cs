@@ -1,7 +1,7 @@
 namespace KvStore.Node.Healing;
 
 /// <summary>What nodes of two clusters say to each other, past the removal that each has made of the other.</summary>
-internal abstract record HealingMessage;
+internal closed record HealingMessage;
 
 /// <summary>
 /// "This is my cluster; what is yours?" Repeated every few seconds while a replica is away, so that a loss costs only

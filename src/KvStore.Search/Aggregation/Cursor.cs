@@ -1,7 +1,7 @@
 namespace KvStore.Search.Aggregation;
 
 /// <summary>A cursor between two reads. Only a reply replaces it, so a read that fails loses no rows.</summary>
-internal abstract record Cursor(CursorOptions Options)
+internal closed record Cursor(CursorOptions Options)
 {
     /// <summary>0 until its first reply.</summary>
     public long Id { get; init; }

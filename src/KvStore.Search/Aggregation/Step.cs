@@ -3,13 +3,13 @@ using KvStore.Search.Expressions;
 namespace KvStore.Search.Aggregation;
 
 /// <summary>One operation of a pipeline.</summary>
-internal abstract record Step
+internal closed record Step
 {
     public abstract Table Run(Table table, Allowance allowance);
 }
 
 /// <summary>A step that needs only one row at a time.</summary>
-internal abstract record RowStep : Step
+internal closed record RowStep : Step
 {
     /// <summary>Changes or tests a row. False if the row is dropped.</summary>
     public abstract bool Pass(Row row, Allowance allowance);
@@ -33,7 +33,7 @@ internal sealed record FilterStep(Formula Condition) : RowStep
 }
 
 /// <summary>A step that has no result before it has seen all rows.</summary>
-internal abstract record BlockingStep : Step
+internal closed record BlockingStep : Step
 {
     public abstract ICollector Begin();
 

@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace KvStore.Search.Model;
 
 /// <summary>A parsed query. Parameters are substituted, escapes resolved and stop words removed.</summary>
-internal abstract record Query
+internal closed record Query
 {
     /// <summary>The fields whose indexes it reads.</summary>
     public IEnumerable<Field> ListFields() => this switch
@@ -21,7 +21,6 @@ internal abstract record Query
         Circle circle => [circle.Field],
         VectorRange range => [range.Field],
         Missing missing => [missing.Field],
-        _ => throw new UnreachableException(),
     };
 
     public sealed record All : Query;

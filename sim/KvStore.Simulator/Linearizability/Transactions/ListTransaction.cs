@@ -8,7 +8,7 @@ namespace KvStore.Simulator.Linearizability.Transactions;
 internal sealed record ListTransaction(string Name, TimeSpan Call, TimeSpan? Return, IReadOnlyList<ListStep> Steps);
 
 /// <summary>One command of a <see cref="ListTransaction"/>.</summary>
-internal abstract record ListStep(string Key);
+internal closed record ListStep(string Key);
 
 /// <summary>Appends an element that no other step appends.</summary>
 internal sealed record ListAppend(string Key, string Element) : ListStep(Key);

@@ -36,7 +36,7 @@ internal sealed record JsonPath(List<PathSegment> Segments, bool IsLegacy = fals
 }
 
 /// <summary>One step of a path.</summary>
-internal abstract record PathSegment
+internal closed record PathSegment
 {
     /// <summary>Adds the matches in an array or object.</summary>
     public abstract void Select(JsonItem item, JsonItem root, List<JsonItem> found);

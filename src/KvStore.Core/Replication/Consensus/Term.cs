@@ -5,7 +5,7 @@ namespace KvStore.Core.Replication.Consensus;
 
 /// <summary>The phases of a <see cref="Term"/>, in their order. The last two alternate.</summary>
 /// <param name="Open">The round that waits for a majority; null in a phase without one.</param>
-internal abstract record TermPhase(Round? Open = null)
+internal closed record TermPhase(Round? Open = null)
 {
     /// <summary>The leader collects promises under the current registry, and catches up with their voters.</summary>
     public sealed record Preparing(Dictionary<ReplicaId, Promise> Promises) : TermPhase;

@@ -8,7 +8,7 @@ namespace KvStore.Core.Replication.Context;
 internal sealed record LoadSource(VersionVector Collected, ulong Clock);
 
 /// <summary>The states of a replica, in their order. A rebuild takes it back to the second or the third.</summary>
-internal abstract record LifecycleState
+internal closed record LifecycleState
 {
     /// <summary>The owner replays the log, which so far leads to <paramref name="Then"/>.</summary>
     public sealed record Recovering(LifecycleState Then) : LifecycleState;

@@ -77,7 +77,7 @@ internal readonly record struct Holdings(KeyspaceState Keyspace)
 }
 
 /// <summary>What a replica does about a <see cref="Finding"/>.</summary>
-internal abstract record DiscardPlan
+internal closed record DiscardPlan
 {
     private DiscardPlan()
     {

@@ -32,7 +32,7 @@ public static class DiscardRule
         Finding.MissedDeletions(var survivors) => Judge(survivors),
         Finding.Damage(var survivors, _) => Judge(survivors),
         Finding.InterruptedLoad => DiscardVerdict.RolledBack,
-        _ => DiscardVerdict.Keep,
+        Finding.OtherDatabase => DiscardVerdict.Keep,
     };
 
     /// <summary>Whether the verdict is anything but to keep the data.</summary>
@@ -77,6 +77,6 @@ public static class DiscardRule
         Finding.Overruled or Finding.MissedDeletions => DiscardCause.Outdated,
         Finding.OtherDatabase => DiscardCause.OtherDatabase,
         Finding.InterruptedLoad => DiscardCause.InterruptedLoad,
-        _ => throw new ArgumentException("A damaged folder is repaired, not rebuilt.", nameof(finding)),
+        Finding.Damage => throw new ArgumentException("A damaged folder is repaired, not rebuilt.", nameof(finding)),
     };
 }

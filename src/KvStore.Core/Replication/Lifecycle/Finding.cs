@@ -1,7 +1,7 @@
 namespace KvStore.Core.Replication.Lifecycle;
 
 /// <summary>A reason why a replica may be unable to go on with its data, with the facts that it has observed.</summary>
-public abstract record Finding
+public closed record Finding
 {
     private Finding()
     {

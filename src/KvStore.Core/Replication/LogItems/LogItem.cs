@@ -9,7 +9,7 @@ namespace KvStore.Core.Replication.LogItems;
 /// One thing that the log or a snapshot remembers. Each is idempotent, and applying them in the order of the log, any
 /// prefix and any repetition included, gives a state that the replica was in or could have been in.
 /// </summary>
-public abstract record LogItem : ILogItem
+public closed record LogItem : ILogItem
 {
     /// <inheritdoc/>
     public void Write(ByteWriter buffer) => LogItemCodec.Write(buffer, this);

@@ -12,7 +12,7 @@ public readonly record struct LinkAddress(IncarnationId From, IncarnationId To, 
 }
 
 /// <summary>A message of a link. The replica does not take part.</summary>
-public abstract record LinkMessage(LinkAddress Address) : PeerMessage;
+public closed record LinkMessage(LinkAddress Address) : PeerMessage;
 
 /// <summary>The next bytes of a link, or only a heartbeat. Bytes are repeated until they are acknowledged.</summary>
 /// <param name="Address">The link.</param>

@@ -2,7 +2,7 @@ namespace KvStore.Core.Replication.Messages;
 
 /// <summary>A step in the transfer of a large message. The replica's owner sends and answers these.</summary>
 /// <param name="Replica">The sender.</param>
-public abstract record PartMessage(IncarnationId Replica) : PeerMessage;
+public closed record PartMessage(IncarnationId Replica) : PeerMessage;
 
 /// <summary>Some bytes of an encoded message. If one part is lost, the whole message is.</summary>
 /// <param name="Replica">The sender.</param>

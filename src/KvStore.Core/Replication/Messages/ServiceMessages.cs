@@ -1,7 +1,7 @@
 namespace KvStore.Core.Replication.Messages;
 
 /// <summary>A message between the services of two nodes, such as publish/subscribe. It bypasses the replica.</summary>
-public abstract record ServiceMessage : PeerMessage;
+public closed record ServiceMessage : PeerMessage;
 
 /// <summary>
 /// The messages that a node's clients have published since its last batch. It is sent once: as in Redis, a subscriber

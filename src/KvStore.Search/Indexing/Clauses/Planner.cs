@@ -44,7 +44,6 @@ internal sealed class Planner(Scope scope, Corpus statistics)
             Query.VectorRange range => PlanVectorRange(range),
             Query.Missing missing => new MissingClause(scope, missing.Field),
             Query.Keys keys => PlanKeys(keys.Names),
-            _ => throw new ArgumentOutOfRangeException(nameof(query)),
         };
     }
 

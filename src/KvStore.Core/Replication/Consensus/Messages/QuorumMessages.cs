@@ -6,7 +6,7 @@ namespace KvStore.Core.Replication.Messages;
 /// <param name="Replica">The sender.</param>
 /// <param name="Registry">The hash of the registry that it knows. A replica that knows another ignores it.</param>
 /// <param name="Term">The leader's term.</param>
-public abstract record QuorumMessage(IncarnationId Replica, ulong Registry, VersionStamp Term) : PeerMessage
+public closed record QuorumMessage(IncarnationId Replica, ulong Registry, VersionStamp Term) : PeerMessage
 {
     /// <summary>The entry of an <see cref="Accept"/> or <see cref="Promise"/>, if it is too large to be sent.</summary>
     public EntryName? Omitted { get; init; }

@@ -2,7 +2,7 @@ namespace KvStore.Core.Replication.Messages;
 
 /// <summary>A message of <see cref="CopyWait"/>. A client waits for it, so it travels as those of links do.</summary>
 /// <param name="Replica">The sender.</param>
-public abstract record CopyMessage(IncarnationId Replica) : PeerMessage;
+public closed record CopyMessage(IncarnationId Replica) : PeerMessage;
 
 /// <summary>
 /// "Tell me when you have logged my mutations up to <paramref name="Number"/>." It follows those mutations, and is

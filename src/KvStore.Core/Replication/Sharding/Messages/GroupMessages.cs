@@ -5,7 +5,7 @@ using KvStore.Core.Versioning;
 namespace KvStore.Core.Replication.Messages;
 
 /// <summary>A message about groups and their slots. A cluster that has only the default group sends none.</summary>
-public abstract record GroupMessage : PeerMessage;
+public closed record GroupMessage : PeerMessage;
 
 /// <summary>
 /// What a node tells the members of all groups about itself, twice a second and when its part of a move advances. If
