@@ -78,14 +78,3 @@ projects_with() { grep -rl --include='*.cs' "\"Category\", \"$1\"" tests | cut -
 
 # all_tests FILTER: the same for every project.
 all_tests() { must_test dotnet test -c Release --no-build --filter "$1"; }
-
-test_embedded_engine() { tests_of Actors "Category!=Slow" && tests_of Actors.TestKit "Category!=Slow"; }
-
-# enter_copy: changes to a copy of the working tree. Both engines build into the same bin and obj, so a build on the
-# embedded engine would replace the binaries that other steps test.
-enter_copy() {
-  local copy
-  copy=$(mktemp -d -p "$work")
-  git ls-files -z --cached --others --exclude-standard | tar -c --null --ignore-failed-read -T - | tar -x -C "$copy" \
-    && cd "$copy"
-}

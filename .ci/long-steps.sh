@@ -359,18 +359,6 @@ step_systemd() {
     && precompile_node && tests/platforms/systemd "$work/guest" "$work/node"
 }
 
-step embedded 60m "the embedded engine's tests, and those that depend on the engine with -p:ActorEngine=Embedded"
-step_embedded() {
-  local project status=0
-  test_embedded_engine || status=1
-  enter_copy || return 1
-  for project in Conformance Node Host MultiNode EndToEnd; do
-    must_test dotnet test "tests/KvStore.$project.Tests" -c Release -p:ActorEngine=Embedded \
-      --filter "Category!=Slow&Category!=Alone&Category!=OptIn" || status=1
-  done
-  return $status
-}
-
 step sockets 20m "the node's tests on the portable gateway transport"
 step_sockets() { KV__GATEWAY__TRANSPORT=sockets tests_of Node "FullyQualifiedName!~Polling"; }
 

@@ -4,10 +4,13 @@ namespace KvStore.Actors.Remoting;
 internal class RemoteProvider : SystemProvider
 {
     internal sealed override IRemoting Connect(ActorSystemImpl system, ActorSystemSetup setup) =>
-        new TransportRemoting(system, setup.Find<TransportSetup>()?.Create);
+        new TransportRemoting(
+            system,
+            setup.Find<TransportSetup>()?.Create
+                ?? throw new ConfigurationException("This runtime has no network of its own; pass a TransportSetup."));
 }
 
-/// <summary>Replaces TCP as what carries frames to other systems: a simulator supplies its own network.</summary>
+/// <summary>Supplies the network that carries frames to other systems.</summary>
 /// <param name="create">Makes the transport of one system.</param>
 internal sealed class TransportSetup(Func<TransportSettings, ITransport> create) : Setup
 {

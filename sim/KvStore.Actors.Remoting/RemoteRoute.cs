@@ -12,9 +12,7 @@ internal sealed class RemoteRoute(TransportRemoting remoting, Address address, s
     internal WriteResult Write(Channel channel, string? sender, in SerializedMessage message)
     {
         _association ??= remoting.AssociationWith(address);
-        return _association is null
-            ? WriteResult.Closed
-            : _association.Write(channel, recipient, sender, message.SerializerId, message.Manifest, message.Bytes);
+        return _association.Write(channel, recipient, sender, message.SerializerId, message.Manifest, message.Bytes);
     }
 }
 

@@ -90,14 +90,8 @@ internal sealed partial class TransportRemoting : ITransportHandler
         {
             // Dialled anew, the node that is there says which one it is: now and then, or a caller could keep this node
             // from ever speaking to the other.
-            AssociationWith(peer.Address)?.Disconnect("another incarnation has called from that address");
+            AssociationWith(peer.Address).Disconnect("another incarnation has called from that address");
         }
-    }
-
-    void ITransportHandler.OnDisconnected(PeerIdentity peer, Channel channel, bool inbound, string reason)
-    {
-        if (_isRunning)
-            _log.Debug("{0} connection {1} {2} ended: {3}", channel, inbound ? "from" : "to", peer.Address, reason);
     }
 
     void ITransportHandler.OnFailed(Address? remote, bool inbound, string reason)

@@ -58,22 +58,11 @@ internal sealed partial class TransportRemoting
     internal void Write(
         RemoteRoute to, Channel channel, object message, string? sender, in SerializedMessage serialized)
     {
-        WriteResult result;
-        try
-        {
-            result = to.Write(channel, sender, serialized);
-        }
-        catch (ArgumentException e)
-        {
-            Counters.AddUnserializable();
-            if (_unserializable.TryPass(out var more))
-                _log.Error("A {0} for {1} was dropped: {2}{3}", message.GetType(), to.Recipient, e.Message, more);
-            return;
-        }
+        var result = to.Write(channel, sender, serialized);
         if (result is WriteResult.TooLarge or WriteResult.BufferFull && _unsent.TryPass(out var others))
         {
             var reason = result == WriteResult.TooLarge
-                ? $"its {serialized.Bytes.Length} bytes are more than akka.remote.dot-netty.tcp.maximum-message-size ({Settings.MaxMessageBytes}) allows"
+                ? $"its {serialized.Bytes.Length} bytes exceed the limit of {Settings.MaxMessageBytes}"
                 : "more waits for that node already than the buffer holds";
             _log.Error("A {0} for {1} was dropped: {2}.{3}", message.GetType(), to.Recipient, reason, others);
         }

@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using KvStore.Actors.Event;
 using KvStore.Actors.Serialization;
 
@@ -25,9 +24,7 @@ internal sealed partial class TransportRemoting : IRemoting
     private volatile bool _isRunning;
 
     /// <summary>Binds, so that the address is known before any path is made.</summary>
-    /// <exception cref="RemoteTransportException">Host or port cannot be bound.</exception>
-    /// <exception cref="ConfigurationException">A setting is out of its range.</exception>
-    internal TransportRemoting(ActorSystemImpl system, Func<TransportSettings, ITransport>? factory)
+    internal TransportRemoting(ActorSystemImpl system, Func<TransportSettings, ITransport> factory)
     {
         _system = system;
         _unserializable = new LogGate(system.Time);
@@ -39,26 +36,9 @@ internal sealed partial class TransportRemoting : IRemoting
         _log = new LoggingAdapter(system, $"Remoting({system.Name})", typeof(TransportRemoting));
         Uid = (int)system.NextUid();
         _isUntrusting = system.Settings.Config.GetBoolean("akka.remote.untrusted-mode");
-        Settings = RemoteSettings.Read(system.Settings.Config, system.Name, Uid) with
-        {
-            DataLoop = system.Dispatchers.LoopNamedBy("akka.remote.use-dispatcher"),
-        };
-        if (Settings.Tls is { } tls)
-        {
-            tls.RenewalFailed = e =>
-                _log.Warning("A renewed certificate is not used, and the old one is: {0}", e.Message);
-        }
-        _transport = factory is null ? new TcpTransport(Settings, system.Time) : factory(Settings);
-        try
-        {
-            LocalAddress = _transport.Listen(this);
-        }
-        catch (SocketException e)
-        {
-            throw new RemoteTransportException(
-                $"{Settings.Protocol} cannot listen on {Settings.Hostname}:{Settings.Port}: {e.Message}.", e);
-        }
-        Counters = new RemotingCounters(_transport.Counters);
+        Settings = TransportSettings.Read(system.Settings.Config, system.Name, Uid);
+        _transport = factory(Settings);
+        LocalAddress = _transport.Listen(this);
     }
 
     public Address LocalAddress { get; }
@@ -68,7 +48,7 @@ internal sealed partial class TransportRemoting : IRemoting
     /// <summary>This incarnation's number, the same in handshakes and in the cluster.</summary>
     internal int Uid { get; }
 
-    internal RemotingCounters Counters { get; }
+    internal RemotingCounters Counters => _transport.Counters;
 
     internal IActorRefProvider Provider => _system.Provider;
 
@@ -93,18 +73,7 @@ internal sealed partial class TransportRemoting : IRemoting
         });
     }
 
-    /// <summary>Null when the transport is closed.</summary>
-    internal IAssociation? AssociationWith(Address address)
-    {
-        try
-        {
-            return _transport.Associate(address);
-        }
-        catch (ObjectDisposedException)
-        {
-            return null;
-        }
-    }
+    internal IAssociation AssociationWith(Address address) => _transport.Associate(address);
 
     /// <summary>
     /// In <c>untrusted-mode</c>, hears only the members that the cluster names; other nodes say only what
@@ -128,9 +97,7 @@ internal sealed partial class TransportRemoting : IRemoting
     /// </summary>
     internal void Quarantine(PeerIdentity node)
     {
-        if (!_incarnations.OnRemoved(node))
-            return;
-        if (AssociationWith(node.Address) is { } association)
-            association.Disconnect("the node was removed from the cluster");
+        if (_incarnations.OnRemoved(node))
+            AssociationWith(node.Address).Disconnect("the node was removed from the cluster");
     }
 }

@@ -1,4 +1,3 @@
-using KvStore.Actors.Remoting;
 using KvStore.Engine.Seam;
 
 namespace KvStore.Engine;
@@ -12,29 +11,7 @@ internal sealed class EmbeddedRuntime(ActorSystem system) : INodeRuntime, IOutsi
 
     public IOutsideLine Outside => this;
 
-    public RemotingStatistics Statistics
-    {
-        get
-        {
-            var counters = RemotingCounters.Of(system);
-            return new RemotingStatistics
-            {
-                MessagesIn = counters.MessagesIn,
-                MessagesOut = counters.MessagesOut,
-                Sends = counters.Sends,
-                BytesIn = counters.BytesIn,
-                BytesOut = counters.BytesOut,
-                Dropped = counters.Dropped,
-                TooLarge = counters.TooLarge,
-                IncompleteBytes = counters.ReassemblyBytes,
-                IncompleteDropped = counters.Unassembled,
-                Undeliverable = counters.Unserializable + counters.Undeserializable,
-                MalformedPeers = counters.Malformed,
-                RefusedPeers = counters.Refused + counters.HandshakeTimeouts,
-                Reconnects = counters.Reconnects,
-            };
-        }
-    }
+    public RemotingStatistics? Statistics => null;
 
     public bool HasDowningRule => Membership.Cluster.Downing is not null;
 

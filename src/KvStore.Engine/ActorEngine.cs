@@ -10,8 +10,8 @@ using KvStore.Loop;
 namespace KvStore.Engine;
 
 /// <summary>
-/// The actor engine under the store: Akka.NET. The simulator's runtime has a class of the same name and members
-/// (sim/KvStore.Engine.Embedded), so the store and the host compile against either.
+/// The actor engine under the store: Akka.NET. The simulator's runtime has a class of the same name
+/// (sim/KvStore.Engine.Embedded) with the members that KvStore.Node uses, so a node compiles against either.
 /// </summary>
 public static class ActorEngine
 {

@@ -23,7 +23,7 @@ public sealed class StoreNode
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>
-    /// Creates the actors in the caller's system. The node serves when it has joined and loaded. On Akka.NET it ends
+    /// Creates the actors in the caller's system. The node serves when it has joined and loaded. It ends
     /// with its membership, see <see cref="WasExcluded"/>.
     /// </summary>
     /// <param name="system">With provider <c>cluster</c>.</param>

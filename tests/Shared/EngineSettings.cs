@@ -15,7 +15,4 @@ internal static class EngineSettings
 
     /// <summary>The engine's defaults, as HOCON.</summary>
     public static string OfNode { get; } = ActorEngine.Defaults(HoconDocument.Parse(Chosen)).Render() + Chosen;
-
-    /// <summary>The same for specs of pub/sub, in which a publisher hears itself on either engine.</summary>
-    public static string OfCluster => OfNode + "akka.cluster.pub-sub.deliver-to-publisher = on\n";
 }

@@ -49,7 +49,6 @@ public sealed class DistributedPubSub : IExtension
             false).TotalMilliseconds,
         MaxDeltaElements = config.GetInt("max-delta-elements", PubSubSettings.Default.MaxDeltaElements),
         TellsDeadLetters = config.GetBoolean("send-to-dead-letters-when-no-subscribers", true),
-        TellsPublisher = config.GetBoolean("deliver-to-publisher", true),
     };
 }
 

@@ -10,10 +10,7 @@ internal sealed partial class MediatorActor
         var sender = Publisher;
         var local = _registry.LocalSubscribers(publish.Topic);
         foreach (var subscriber in local)
-        {
-            if (_tellsPublisher || !ReferenceEquals(subscriber, sender))
-                subscriber.Tell(publish.Message, sender);
-        }
+            subscriber.Tell(publish.Message, sender);
         var nodes = _registry.RemoteNodes(publish.Topic);
         if (nodes.Length > 0)
             _routes.Publish(publish.Topic, nodes, publish.Message, sender);

@@ -18,7 +18,6 @@ internal sealed partial class MediatorActor : UntypedActor, IWithTimers
     private readonly Cluster _cluster;
     private readonly ActorCell _cell;
     private readonly long _gossipIntervalMs;
-    private readonly bool _tellsPublisher;
     private readonly bool _tellsDeadLetters;
 
     public MediatorActor(UniqueAddress self, PubSubSettings settings, TransportRemoting remoting, int seed)
@@ -29,7 +28,6 @@ internal sealed partial class MediatorActor : UntypedActor, IWithTimers
         _registry = new PubSubRegistry<IActorRef>(self, settings, seed);
         _routes = new TopicRoutes(remoting, Self.Path);
         _gossipIntervalMs = settings.GossipIntervalMs;
-        _tellsPublisher = settings.TellsPublisher;
         _tellsDeadLetters = settings.TellsDeadLetters;
     }
 

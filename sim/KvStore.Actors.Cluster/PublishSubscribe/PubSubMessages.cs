@@ -62,10 +62,4 @@ internal sealed record PubSubSettings
 
     /// <summary><c>send-to-dead-letters-when-no-subscribers</c></summary>
     public bool TellsDeadLetters { get; init; } = true;
-
-    /// <summary>
-    /// <c>deliver-to-publisher</c>, which Akka.NET does not have: whether a subscriber is told what it published
-    /// itself.
-    /// </summary>
-    public bool TellsPublisher { get; init; } = true;
 }

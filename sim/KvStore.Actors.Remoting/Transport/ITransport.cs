@@ -2,20 +2,18 @@ namespace KvStore.Actors.Remoting;
 
 /// <summary>
 /// Brings frames to other nodes, in order on each channel and at most once. There is no task and no await in it: what
-/// happens is told to the handler, so that a simulated network can stand in its place and everything above it runs
-/// deterministically.
+/// happens is told to the handler, so that everything above it runs deterministically.
 /// </summary>
 internal interface ITransport
 {
     /// <summary>This node, once it listens.</summary>
     PeerIdentity Self { get; }
 
-    TransportCounters Counters { get; }
+    RemotingCounters Counters { get; }
 
     /// <summary>
     /// Begins to listen, and returns the address under which others reach this node, with the port really bound.
     /// </summary>
-    /// <exception cref="System.Net.Sockets.SocketException">The host or port cannot be bound.</exception>
     Address Listen(ITransportHandler handler);
 
     /// <summary>
@@ -41,8 +39,6 @@ internal interface IAssociation
     /// not at all: those queued or under way when a connection breaks are lost, and counted as far as they were still
     /// here.
     /// </summary>
-    /// <exception cref="ArgumentException">A path or the manifest is longer than
-    /// <see cref="NameTable.MaxNameBytes"/>.</exception>
     WriteResult Write(
         Channel channel,
         string recipient,
@@ -68,7 +64,7 @@ internal enum WriteResult : byte
     BufferFull,
 
     /// <summary>
-    /// The message is larger than maximum-message-size, or than half of the channel's buffer. Dropped and counted.
+    /// The message is larger than <see cref="TransportSettings.MaxMessageBytes"/>, and is dropped.
     /// </summary>
     TooLarge,
 
@@ -87,14 +83,9 @@ internal interface ITransportHandler
 
     void OnConnected(PeerIdentity peer, Channel channel, bool inbound);
 
-    /// <summary>A message has arrived. What this throws is counted, and costs that message only.</summary>
+    /// <summary>A message has arrived.</summary>
     void OnFrame(PeerIdentity from, scoped in InboundFrame frame);
 
-    void OnDisconnected(PeerIdentity peer, Channel channel, bool inbound, string reason);
-
-    /// <summary>
-    /// A connection came to nothing: garbage, a foreign system, another version, too many connections, or no node
-    /// there. The remote end is null where it did not say who it is.
-    /// </summary>
+    /// <summary>A connection was refused, or no node listens at its address.</summary>
     void OnFailed(Address? remote, bool inbound, string reason);
 }

@@ -1,10 +1,9 @@
 using KvStore.Actors.Configuration;
-using KvStore.Loop;
 
 namespace KvStore.Actors;
 
 /// <summary>The dispatchers of a system by their path in the configuration.</summary>
-internal sealed class Dispatchers(Config config, MessageDispatcher? supplied, Action<Exception> onLoopError)
+internal sealed class Dispatchers(Config config, MessageDispatcher? supplied)
 {
     internal const string DefaultId = "akka.actor.default-dispatcher";
 
@@ -39,22 +38,6 @@ internal sealed class Dispatchers(Config config, MessageDispatcher? supplied, Ac
         }
     }
 
-    /// <summary>The loop of the dispatcher that a setting names; null where it names none that has one.</summary>
-    internal PollLoop? LoopNamedBy(string setting) =>
-        supplied is null && config.GetString(setting) is { Length: > 0 } id
-            ? (Lookup(id) as LoopDispatcher)?.Loop
-            : null;
-
-    /// <summary>Lets the threads of the dispatchers end; called once, when no actor is left.</summary>
-    internal void Release()
-    {
-        lock (_byId)
-        {
-            foreach (var dispatcher in _byId.Values.OfType<LoopDispatcher>())
-                dispatcher.Loop.Release();
-        }
-    }
-
     private MessageDispatcher Create(string id)
     {
         if (id == DefaultId && !config.HasPath(id))
@@ -65,11 +48,10 @@ internal sealed class Dispatchers(Config config, MessageDispatcher? supplied, Ac
         return config.GetString($"{id}.type", "Dispatcher") switch
         {
             "Dispatcher" => new ThreadPoolDispatcher(id, throughput),
-            "LoopDispatcher" when PollLoop.IsSupported => new LoopDispatcher(id, throughput, onLoopError),
-            "LoopDispatcher" or "CallingThreadDispatcher" => new CallingThreadDispatcher(id, throughput),
+            "CallingThreadDispatcher" => new CallingThreadDispatcher(id, throughput),
             var type =>
                 throw new ConfigurationException(
-                    $"{id}.type is '{type}'; it is Dispatcher, CallingThreadDispatcher or LoopDispatcher."),
+                    $"{id}.type is '{type}'; it is Dispatcher or CallingThreadDispatcher."),
         };
     }
 

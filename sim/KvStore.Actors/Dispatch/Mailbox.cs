@@ -17,24 +17,14 @@ internal sealed class Mailbox : IThreadPoolWorkItem
     private const int Idle = 0;
     private const int Busy = 1;
 
-    /// <summary>
-    /// Busy, and waits for its loop. A Tell from there runs it ahead of that: the loop could else bring more messages
-    /// between two turns than a turn handles, without end.
-    /// </summary>
-    private const int Posted = 2;
-
     [ThreadStatic]
     private static int t_nestedRuns;
 
     private readonly ActorCell _cell;
     private readonly MessageDispatcher _dispatcher;
     private readonly int _throughput;
-    private readonly int _whileScheduled;
     private MailboxQueue _user = new(new MailboxNode(null, null));
     private MailboxQueue _system = new(new MailboxNode(null, null));
-
-    // Set by the thread that schedules it on a loop, cleared by the loop.
-    private bool _isInLoopQueue;
 
     // Written by the thread that changes it with a CAS; everything below it by the owner of the flag only.
     private int _status;
@@ -45,7 +35,6 @@ internal sealed class Mailbox : IThreadPoolWorkItem
         _cell = cell;
         _dispatcher = dispatcher;
         _throughput = dispatcher.Throughput;
-        _whileScheduled = dispatcher is LoopDispatcher ? Posted : Busy;
     }
 
     internal MessageDispatcher Dispatcher => _dispatcher;
@@ -88,23 +77,7 @@ internal sealed class Mailbox : IThreadPoolWorkItem
     /// <summary>Lets everything through, to dead letters: the actor has stopped.</summary>
     internal void ResumeForGood() => _suspensions = 0;
 
-    void IThreadPoolWorkItem.Execute()
-    {
-        if (_whileScheduled == Posted)
-        {
-            Interlocked.Exchange(ref _isInLoopQueue, false);
-            if (!TryChange(Posted, Busy))
-                return;
-        }
-        Run(null, null);
-    }
-
-    // A mailbox that ran ahead still has its place in the loop's queue; a second would give it two turns for one.
-    private void Schedule()
-    {
-        if (_whileScheduled == Busy || !Interlocked.Exchange(ref _isInLoopQueue, true))
-            _dispatcher.Schedule(this);
-    }
+    void IThreadPoolWorkItem.Execute() => Run(null, null);
 
     private bool TryChange(int from, int to) =>
         Volatile.Read(ref _status) == from && Interlocked.CompareExchange(ref _status, to, from) == from;
@@ -113,14 +86,14 @@ internal sealed class Mailbox : IThreadPoolWorkItem
     {
         // The link above must be visible before the flag is read, or the owner's last look and ours miss each other.
         Interlocked.MemoryBarrier();
-        if (TryChange(Idle, _whileScheduled))
-            Schedule();
+        if (TryChange(Idle, Busy))
+            _dispatcher.Schedule(this);
     }
 
     /// <summary>True when the message has been handled or enqueued.</summary>
     private bool TryRunOnCaller(object message, IActorRef? sender)
     {
-        if (t_nestedRuns >= MaxNestedRuns || !(TryChange(Idle, Busy) || TryChange(Posted, Busy)))
+        if (t_nestedRuns >= MaxNestedRuns || !TryChange(Idle, Busy))
             return false;
         if (_user.IsUntouched && _system.IsUntouched && !IsSuspended)
         {
@@ -138,9 +111,6 @@ internal sealed class Mailbox : IThreadPoolWorkItem
     {
         var outer = ActorCell.Current;
         ActorCell.Current = _cell;
-        var isTurn = t_nestedRuns == 0 && _dispatcher.RunsOnCaller;
-        if (isTurn)
-            Turn.Begin();
         t_nestedRuns++;
         var again = false;
         try
@@ -166,13 +136,9 @@ internal sealed class Mailbox : IThreadPoolWorkItem
         {
             t_nestedRuns--;
             ActorCell.Current = outer;
-            if (isTurn)
-                Turn.End();
         }
-        if (!again)
-            return;
-        Volatile.Write(ref _status, _whileScheduled);
-        Schedule();
+        if (again)
+            _dispatcher.Schedule(this);
     }
 
     /// <summary>True when messages are left over because the turn is used up; the flag then stays busy.</summary>

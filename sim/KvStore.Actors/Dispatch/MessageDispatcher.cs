@@ -1,7 +1,7 @@
 namespace KvStore.Actors;
 
 /// <summary>
-/// Decides where and when a mailbox runs. The engine has three; a simulator supplies its own through
+/// Decides where and when a mailbox runs. The engine has two; a simulator supplies its own through
 /// <see cref="EngineSetup"/> and calls <see cref="IThreadPoolWorkItem.Execute"/> when it is that actor's turn.
 /// </summary>
 public abstract class MessageDispatcher

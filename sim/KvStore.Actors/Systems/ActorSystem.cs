@@ -47,8 +47,6 @@ public abstract class ActorSystem : IActorRefFactory, IDisposable
     /// <exception cref="ArgumentException">The name holds anything but letters, digits, <c>-</c> and
     /// <c>_</c>.</exception>
     /// <exception cref="ConfigurationException">The configuration asks for what the engine does not have.</exception>
-    /// <exception cref="AkkaException">The port is taken, or the host name is not this host's: remoting's
-    /// RemoteTransportException.</exception>
     public static ActorSystem Create(string name, ActorSystemSetup setup)
     {
         var system = new ActorSystemImpl(name, setup);

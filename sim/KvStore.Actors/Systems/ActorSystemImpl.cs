@@ -44,7 +44,7 @@ internal sealed partial class ActorSystemImpl : ExtendedActorSystem
         Log = new LoggingAdapter(this, $"ActorSystem({name})", typeof(ActorSystem));
         Clock = new SystemClock(this, Time);
         Scheduler = engine.Scheduler?.Invoke(Clock) ?? Clock;
-        Dispatchers = new Dispatchers(config, engine.Dispatcher, error => Log.Error(error, "Code on a loop failed"));
+        Dispatchers = new Dispatchers(config, engine.Dispatcher);
         IsDriven = engine.Dispatcher is not null;
         SystemProvider = ProviderSelection.Load(config);
         try
@@ -57,7 +57,6 @@ internal sealed partial class ActorSystemImpl : ExtendedActorSystem
         {
             // The caller gets no system, so only this constructor can close its port.
             _remoting?.Stop(static () => { });
-            Dispatchers.Release();
             Clock.Dispose();
             throw;
         }
@@ -195,7 +194,6 @@ internal sealed partial class ActorSystemImpl : ExtendedActorSystem
     // The last goodbyes have left by now, so the process may end.
     private void OnRemotingStopped()
     {
-        Dispatchers.Release();
         Action[] callbacks;
         lock (_onTermination)
         {

@@ -24,7 +24,7 @@ internal sealed class SimulatedTransport(
 
     public PeerIdentity Self => _self!;
 
-    public TransportCounters Counters { get; } = new();
+    public RemotingCounters Counters { get; } = new();
 
     public Lifetime Process => process;
 
@@ -32,7 +32,7 @@ internal sealed class SimulatedTransport(
 
     public Address Listen(ITransportHandler handler)
     {
-        _handler = new GuardedHandler(handler, Counters);
+        _handler = handler;
         _self = new PeerIdentity(
             new Address(settings.Protocol, settings.System, settings.Hostname, settings.Port), settings.Uid);
         network.Listen(_self.Address, this);
@@ -58,7 +58,7 @@ internal sealed class SimulatedTransport(
             return WriteResult.Closed;
         if (frame.Payload.Length > settings.MaxMessageBytes)
             return WriteResult.TooLarge;
-        Counters.AddOut(1, frame.Payload.Length);
+        Counters.AddOut();
         return network.Send(this, association, frame);
     }
 
@@ -83,7 +83,6 @@ internal sealed class SimulatedTransport(
             if (from.Process.IsAlive)
                 from._handler!.OnConnected(Self, frame.Channel, inbound: false);
         }
-        Counters.AddIn(1, frame.Payload.Length);
         _handler!.OnFrame(
             from.Self,
             new InboundFrame(

@@ -18,14 +18,13 @@ internal static class AkkaSettings
 
     private const string Resolver = "akka.cluster.split-brain-resolver";
 
-    // Read by KvStore's transport or by Akka.NET, but in no package's reference. The last is the embedded engine's.
+    // Read by KvStore's transport or by Akka.NET, but in no package's reference.
     private const string Additional = """
         akka.remote.dot-netty.tcp {
           maximum-message-size = 0b
           ssl { certificate { key-path = "", flags = [] }, trusted-certificates-path = "" }
           ssl.client-certificate { path = "", key-path = "", password = "" }
         }
-        akka.cluster.pub-sub.deliver-to-publisher = off
         """;
 
     // A membership's actor system has to terminate, and the process to go on.
@@ -47,16 +46,6 @@ internal static class AkkaSettings
 
     // Any phase may have these, though the reference shows them for a few only.
     private static readonly HoconObject AnyPhase = HoconDocument.Parse("timeout = 5s, recover = on, enabled = on");
-
-    // Values of hocon/engine.embedded.conf, and their counterparts here.
-    private static readonly Dictionary<(string Path, string Value), string> Aliases = new()
-    {
-        [("akka.actor.store-dispatcher.type", "LoopDispatcher")] =
-            "KvStore.Engine.Dispatch.LoopDispatcherConfigurator, KvStore.Engine",
-        [("akka.actor.store-dispatcher.type", "CallingThreadDispatcher")] = CarrierDispatcher,
-        [("akka.remote.use-dispatcher", "akka.actor.store-dispatcher")] = "akka.actor.carrier-dispatcher",
-        [("akka.cluster.pub-sub.use-dispatcher", "akka.actor.store-dispatcher")] = "akka.actor.carrier-dispatcher",
-    };
 
     private static readonly Lazy<HoconObject> Packages = new(static () => HoconDocument.Parse(Additional)
         .WithFallback(Resource(typeof(DistributedPubSub), "Akka.Cluster.Tools.PublishSubscribe.reference.conf"))
@@ -107,8 +96,7 @@ internal static class AkkaSettings
             case not null when value is HoconScalar { Kind: HoconScalarKind.Null }:
                 throw new HoconException(value.Position, $"{path} is null; leave it out to get the default");
             case HoconScalar scalar:
-                return Aliases.GetValueOrDefault((path, chosen.GetString(path)))
-                    ?? AkkaValues.Rewrite(chosen, path, scalar.Text);
+                return AkkaValues.Rewrite(chosen, path, scalar.Text);
             case HoconObject:
                 chosen.GetObject(path);
                 return null;

@@ -9,7 +9,7 @@ namespace KvStore.Engine.Wire;
 internal static partial class Frames
 {
     /// <summary>
-    /// A node of another version is refused with both numbers in the reason. Versions 1 to 3 are the embedded engine's.
+    /// A node of another version is refused with both numbers in the reason.
     /// It does not follow the active protocol, which a node learns only after it has connected. So a change takes two
     /// releases: the first also accepts the new version, and the second dials with it.
     /// </summary>

@@ -7,8 +7,6 @@ namespace KvStore.Engine.Transport;
 /// <summary>The settings, limits, counters and log that all connections of a node share. Any thread.</summary>
 internal sealed class TransportContext
 {
-    private const string Section = StockTransport.Section;
-
     /// <summary>Enough for an exception with the top of its stack.</summary>
     private const int MaxReasonChars = 1000;
 
@@ -28,9 +26,6 @@ internal sealed class TransportContext
         _log = new QueuedLog(log, LogQueue);
         Peers = new PeerTraffic(Counters, _log);
         Settings = RemoteSettings.Read(config, systemName, uid: 0);
-        // Messages are not split, so a frame may be as large as the largest message.
-        MaxMessageBytes =
-            config.HasPath($"{Section}.maximum-message-size") ? Settings.MaxMessageBytes : Settings.MaxFrameBytes;
         MaxQueuedBytes = Math.Max(LeastQueueBytes, 2L * MaxMessageBytes);
         FrameBuffers = new ReassemblyBudget(Math.Max(Settings.MaxFrameBufferBytes, 2L * MaxMessageBytes));
         IsUntrustedMode = config.GetBoolean("akka.remote.untrusted-mode");
@@ -41,7 +36,7 @@ internal sealed class TransportContext
 
     public TransportSettings Settings { get; }
 
-    public int MaxMessageBytes { get; }
+    public int MaxMessageBytes => Settings.MaxMessageBytes;
 
     public bool IsUntrustedMode { get; }
 

@@ -15,8 +15,6 @@ namespace KvStore.Engine.Wire;
 /// checksum  := u32, see <see cref="FrameChecksum"/>
 /// address, text: see <see cref="AddressCodec"/>
 /// </code>
-/// The simulator's runtime compiles this folder too. Each engine has its own part of this class, with its protocol
-/// version and the content of its messages.
 /// </summary>
 internal static partial class Frames
 {
@@ -27,7 +25,7 @@ internal static partial class Frames
     /// </summary>
     public const int MaxHandshakeBytes = 4096;
 
-    /// <summary>A maximum-frame-size below this would not even hold three long names.</summary>
+    /// <summary>A maximum-frame-size below this leaves too little room beside the paths of a message.</summary>
     public const int MinMaxFrameBytes = 8 * 1024;
 
     /// <summary>One line for a log.</summary>
@@ -42,28 +40,7 @@ internal enum FrameKind : byte
     Accept = 2,
     Refuse = 3,
     Message = 4,
-    Begin = 5,
-    Part = 6,
     Challenge = 7,
     Proof = 8,
     Direct = 9,
 }
-
-/// <summary>
-/// Each channel is a connection of its own, so that a backlog of data can never delay heartbeats until a healthy node
-/// looks dead.
-/// </summary>
-internal enum Channel : byte
-{
-    /// <summary>What actors say to each other.</summary>
-    Data = 0,
-
-    /// <summary>Heartbeats, gossip and the like: little, and urgent.</summary>
-    Control = 1,
-
-    /// <summary>One message to a node of another cluster; only the Akka.NET transport has this channel.</summary>
-    Outside = 2,
-}
-
-/// <summary>Who is at the other end: its address, and which of the incarnations there.</summary>
-internal sealed record PeerIdentity(Address Address, int Uid);

@@ -25,9 +25,7 @@ internal static class RemoteSettings
         if (frame is < Frames.MinMaxFrameBytes or > MaxFrameBytes)
             throw new ConfigurationException(
                 $"{Section}.maximum-frame-size is {frame}; use {Frames.MinMaxFrameBytes} to {MaxFrameBytes} bytes.");
-        var message = config.GetByteSize(
-            $"{Section}.maximum-message-size",
-            Math.Min(TransportSettings.DefaultFramesPerMessage * frame, MaxFrameBytes))!.Value;
+        var message = config.GetByteSize($"{Section}.maximum-message-size", frame)!.Value;
         if (message < frame || message > MaxFrameBytes)
             throw new ConfigurationException(
                 $"{Section}.maximum-message-size is {message}; it must be maximum-frame-size ({frame}) to {MaxFrameBytes} bytes.");
@@ -56,9 +54,6 @@ internal static class RemoteSettings
             PublicPort = Port(config, "public-port") is { } port and not 0 ? port : null,
             MaxFrameBytes = (int)frame,
             MaxMessageBytes = (int)message,
-            MaxReassemblyBytes = Math.Max(defaults.MaxReassemblyBytes, 2 * message),
-            DataBufferBytes = (int)Math.Max(defaults.DataBufferBytes, Math.Min(2 * message, int.MaxValue / 2)),
-            ControlBufferBytes = Math.Max(defaults.ControlBufferBytes, (int)frame),
         };
     }
 

@@ -3,7 +3,7 @@ namespace KvStore.Engine.Wire;
 /// <summary>
 /// What a transport has done since it began. Written by its connections, read by anyone, never reset.
 /// </summary>
-/// <param name="total">Also counts the traffic and the connects, where these counters are those of one peer.</param>
+/// <param name="total">Also counts the traffic and the reconnects, where these counters are those of one peer.</param>
 internal sealed class TransportCounters(TransportCounters? total = null)
 {
     private long _framesIn;
@@ -12,15 +12,11 @@ internal sealed class TransportCounters(TransportCounters? total = null)
     private long _bytesOut;
     private long _sends;
     private long _dropped;
-    private long _tooLarge;
     private long _malformed;
     private long _refused;
     private long _handshakeTimeouts;
-    private long _connects;
     private long _reconnects;
-    private long _handlerFailures;
     private long _tlsFailures;
-    private long _reassembled;
     private long _unassembled;
 
     /// <summary>Messages handed to the handler.</summary>
@@ -41,9 +37,6 @@ internal sealed class TransportCounters(TransportCounters? total = null)
     /// </summary>
     public long Dropped => Interlocked.Read(ref _dropped);
 
-    /// <summary>Messages refused for being larger than a message may be.</summary>
-    public long TooLarge => Interlocked.Read(ref _tooLarge);
-
     /// <summary>Connections closed because their bytes meant nothing.</summary>
     public long Malformed => Interlocked.Read(ref _malformed);
 
@@ -53,34 +46,21 @@ internal sealed class TransportCounters(TransportCounters? total = null)
     /// <summary>Inbound connections closed because no handshake came.</summary>
     public long HandshakeTimeouts => Interlocked.Read(ref _handshakeTimeouts);
 
-    /// <summary>Outbound connections made.</summary>
-    public long Connects => Interlocked.Read(ref _connects);
-
-    /// <summary>Of these, the ones that replaced one that broke.</summary>
+    /// <summary>Outbound connections that replaced one that broke.</summary>
     public long Reconnects => Interlocked.Read(ref _reconnects);
-
-    /// <summary>Messages whose handling threw.</summary>
-    public long HandlerFailures => Interlocked.Read(ref _handlerFailures);
 
     /// <summary>
     /// Connections that came to nothing because the two ends did not agree on TLS, or on a certificate.
     /// </summary>
     public long TlsFailures => Interlocked.Read(ref _tlsFailures);
 
-    /// <summary>Messages put together from several frames.</summary>
-    public long Reassembled => Interlocked.Read(ref _reassembled);
-
-    /// <summary>
-    /// Large messages for which there was no room on arrival, and those in several frames whose connection ended first.
-    /// </summary>
+    /// <summary>Large messages for which there was no room on arrival.</summary>
     public long Unassembled => Interlocked.Read(ref _unassembled);
 
     /// <summary>What half-arrived messages and frames hold now.</summary>
     public long ReassemblyBytes => Budgets.Sum(static budget => budget.HeldBytes);
 
     internal ReassemblyBudget[] Budgets { get; set; } = [];
-
-    public void AddReassembled() => Interlocked.Increment(ref _reassembled);
 
     public void AddUnassembled() => Interlocked.Increment(ref _unassembled);
 
@@ -107,19 +87,14 @@ internal sealed class TransportCounters(TransportCounters? total = null)
         total?.AddDropped(frames);
     }
 
-    public void AddTooLarge() => Interlocked.Increment(ref _tooLarge);
-
     public void AddMalformed() => Interlocked.Increment(ref _malformed);
 
     public void AddRefused() => Interlocked.Increment(ref _refused);
 
     public void AddHandshakeTimeout() => Interlocked.Increment(ref _handshakeTimeouts);
 
-    public void AddHandlerFailure() => Interlocked.Increment(ref _handlerFailures);
-
     public void AddConnect(bool again)
     {
-        Interlocked.Increment(ref _connects);
         if (again)
             Interlocked.Increment(ref _reconnects);
         total?.AddConnect(again);

@@ -1,5 +1,3 @@
-using KvStore.Loop;
-
 namespace KvStore.Engine.Wire;
 
 /// <summary>
@@ -23,11 +21,6 @@ internal sealed record TransportSettings
 
     /// <summary><c>hex-password</c> and <c>require-password</c>, which the host sets if there is no secret.</summary>
     public PeerPassword? Password { get; init; }
-
-    /// <summary>
-    /// The loop that reads data channels, by <c>akka.remote.use-dispatcher</c>; null for the threads of .NET.
-    /// </summary>
-    public PollLoop? DataLoop { get; init; }
 
     public SocketSettings Socket { get; init; } = new();
 
@@ -53,19 +46,10 @@ internal sealed record TransportSettings
     public int MaxFrameBytes { get; init; } = 128_000;
 
     /// <summary>
-    /// <c>maximum-message-size</c>, which DotNetty lacks: larger payloads than a frame travel in parts, up to
-    /// this. Sixteen frames by default: a snapshot's chunk or a large value fits, and at 1 Gbit/s it holds its channel
-    /// up for less than 20 ms.
+    /// <c>maximum-message-size</c>, which DotNetty lacks, or else the frame size. Messages are not split, so a frame
+    /// may be this large.
     /// </summary>
-    public int MaxMessageBytes { get; init; } = DefaultFramesPerMessage * 128_000;
-
-    /// <summary>See <see cref="MaxMessageBytes"/>.</summary>
-    public const int DefaultFramesPerMessage = 16;
-
-    /// <summary>
-    /// What half-arrived messages may hold, over all connections: thirty-two of the default's largest.
-    /// </summary>
-    public long MaxReassemblyBytes { get; init; } = 64 * 1024 * 1024;
+    public int MaxMessageBytes { get; init; } = 128_000;
 
     /// <summary>
     /// What the buffers of all connections may have grown by for frames that are still arriving: eight of the largest,
@@ -73,30 +57,11 @@ internal sealed record TransportSettings
     /// </summary>
     public long MaxFrameBufferBytes => 8L * Math.Max(MaxFrameBytes, 1024 * 1024);
 
-    /// <summary>
-    /// Bytes that may wait on a data channel, in flight included: a second or so of replication at full speed. Beyond,
-    /// the peer has fallen behind, and catches up by anti-entropy instead.
-    /// </summary>
-    public int DataBufferBytes { get; init; } = 32 * 1024 * 1024;
-
-    /// <summary>Control frames are repeated anyway, so few need to wait.</summary>
-    public int ControlBufferBytes { get; init; } = 1024 * 1024;
-
     /// <summary>Two channels for each of five hundred nodes; and a bound on what strangers can occupy.</summary>
     public int MaxInboundConnections { get; init; } = 1024;
 
     /// <summary>A stranger that connects and stays silent is closed after this.</summary>
     public TimeSpan HandshakeTimeout { get; init; } = TimeSpan.FromSeconds(5);
-
-    /// <summary>
-    /// A peer that has said nothing for this long may have lost its connection, and another takes its place. Members
-    /// send a heartbeat every second.
-    /// </summary>
-    public TimeSpan LongestSilence { get; init; } = TimeSpan.FromSeconds(3);
-
-    /// <summary>Whether a caller has proven that it belongs to the cluster, and not only said who it is.</summary>
-    public bool AuthenticatesCallers =>
-        Secret is not null || Tls is { RequiresMutualAuthentication: true, SuppressesValidation: false };
 
     /// <summary>How long the peer may take to say who it is.</summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(5);
@@ -108,11 +73,6 @@ internal sealed record TransportSettings
     public TimeSpan DialTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
     public TimeSpan ReconnectMin { get; init; } = TimeSpan.FromMilliseconds(100);
-
-    /// <summary>
-    /// With <see cref="DialTimeout"/> it makes a peer that can be reached again be found within two seconds.
-    /// </summary>
-    public TimeSpan ReconnectMax { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>How long a close waits for what is queued.</summary>
     public TimeSpan FlushOnClose { get; init; } = TimeSpan.FromSeconds(2);

@@ -33,7 +33,7 @@ public sealed record NodeStatus
     /// <summary>True while a newer protocol is about to become active, as on every new node.</summary>
     public bool IsRaisingProtocol { get; init; }
 
-    /// <summary>The actor engine that it runs on: <c>embedded</c> or <c>akka</c>.</summary>
+    /// <summary>The actor engine that it runs on: <c>akka</c>, or <c>embedded</c> in the simulator.</summary>
     public required string Engine { get; init; }
 
     /// <summary>When the node started, in Unix milliseconds.</summary>

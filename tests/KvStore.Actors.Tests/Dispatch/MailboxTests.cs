@@ -8,7 +8,6 @@ public sealed class MailboxTests : IDisposable
     private const string Hocon = """
         on-caller { type = CallingThreadDispatcher, throughput = 64 }
         two-a-turn { type = CallingThreadDispatcher, throughput = 2 }
-        loop { type = LoopDispatcher, throughput = 7 }
         pooled { type = Dispatcher, throughput = 7 }
         akka.loglevel = OFF
         akka.actor.deployment { "/deployed" { dispatcher = on-caller }, "/parent/child" { dispatcher = on-caller } }
@@ -25,7 +24,6 @@ public sealed class MailboxTests : IDisposable
     [InlineData("pooled")]
     [InlineData("on-caller")]
     [InlineData("two-a-turn")]
-    [InlineData("loop")]
     public async Task Eight_producers_keep_their_order_and_the_actor_handles_one_message_at_a_time(string dispatcher)
     {
         const int producers = 8;
@@ -49,7 +47,6 @@ public sealed class MailboxTests : IDisposable
     [Theory]
     [InlineData("pooled")]
     [InlineData("on-caller")]
-    [InlineData("loop")]
     public void Two_tells_that_meet_at_an_idle_actor_neither_overlap_nor_get_lost(string dispatcher)
     {
         var rounds = FuzzRuns.Of(15_000);

@@ -2,10 +2,11 @@ using System.Threading.Channels;
 using KvStore.Actors.Configuration;
 using KvStore.Actors.Membership;
 using KvStore.Actors.PublishSubscribe;
+using KvStore.Actors.Remoting;
 
 namespace KvStore.Actors.Tests.Fixtures;
 
-/// <summary>A system with remoting over real TCP, which the test waits for through its actors.</summary>
+/// <summary>A system with remoting over a network in memory, which the test waits for through its actors.</summary>
 internal sealed class TestNode : IAsyncDisposable
 {
     internal static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
@@ -50,7 +51,8 @@ internal sealed class TestNode : IAsyncDisposable
             """;
         var setup = BootstrapSetup.Create()
             .WithConfig(ConfigurationFactory.ParseString(text))
-            .And(EngineSetup.Create().WithLogSink(log));
+            .And(EngineSetup.Create().WithLogSink(log))
+            .And(new TransportSetup(MemoryNetwork.Running.Attach));
         return new TestNode(ActorSystem.Create("net", setup), log);
     }
 

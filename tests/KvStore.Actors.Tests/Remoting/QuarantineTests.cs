@@ -1,4 +1,3 @@
-using System.Globalization;
 using KvStore.Actors.Event;
 using KvStore.Actors.Membership;
 using KvStore.Actors.Remoting;
@@ -46,10 +45,9 @@ public sealed class QuarantineTests
     public async Task Of_two_nodes_with_one_address_the_one_that_answers_there_is_heard()
     {
         await using var a = TestNode.Start();
-        await using var b = TestNode.Start();
+        await using var impostor = TestNode.Start();
+        await using var b = TestNode.Start(port: impostor.Address.Port!.Value);
         b.System.ActorOf(Props.Create<EchoActor>(), "echo");
-        var port = b.Address.Port!.Value.ToString(CultureInfo.InvariantCulture);
-        await using var impostor = TestNode.Start(hocon: $"akka.remote.dot-netty.tcp.public-port = {port}");
         impostor.Address.ShouldBe(b.Address);
         var inbox = a.Inbox("inbox");
         var echo = a.RefTo(b, "/user/echo");
@@ -78,31 +76,18 @@ public sealed class QuarantineTests
     }
 
     [Fact]
-    public async Task A_process_whose_address_another_has_taken_is_refused_and_told_why()
+    public async Task A_process_whose_address_another_has_taken_is_refused()
     {
         await using var a = TestNode.Start();
-        await using var transport =
-            new TcpTransport(new TransportSettings { System = "net", Uid = 1 }, TimeProvider.System);
-        transport.Listen(new RecordingHandler());
-        var address = transport.Self.Address;
+        await using var late = TestNode.Start();
+        var uid = ((TransportRemoting)((ActorSystemImpl)late.System).Remoting!).Uid;
         var remoting = (ITransportHandler)((ActorSystemImpl)a.System).Remoting!;
-        remoting.OnConnected(new PeerIdentity(address, 1), Channel.Data, inbound: false);
-        remoting.OnConnected(new PeerIdentity(address, 2), Channel.Data, inbound: false);
-        var heard = new RecordingHandler();
-        await using var late = new TcpTransport(
-            new TransportSettings
-            {
-                System = "net",
-                Uid = 1,
-                PublicPort = address.Port,
-                DialTimeout = TestNode.Patience,
-            },
-            TimeProvider.System);
-        late.Listen(heard);
-        late.Associate(a.Address).Write(Channel.Data, "/user/x", null, 1, "", []);
-        (await heard.NextEventAsync("failed out")).ShouldContain("another node has taken the address");
-        RemotingCounters.Of(a.System).QuarantinedConnections.ShouldBeGreaterThanOrEqualTo(1);
-        RemotingCounters.Of(a.System).Refused.ShouldBeGreaterThanOrEqualTo(1);
+        remoting.OnConnected(new PeerIdentity(late.Address, uid), Channel.Data, inbound: false);
+        remoting.OnConnected(new PeerIdentity(late.Address, ~uid), Channel.Data, inbound: false);
+        late.RefTo(a, "/user/x").Tell("late", ActorRefs.NoSender);
+        await Eventually.Holds(() => Warnings(a).Length > 0);
+        RemotingCounters.Of(a.System).QuarantinedConnections.ShouldBe(1);
+        RemotingCounters.Of(a.System).Refused.ShouldBe(1);
         Warnings(a).ShouldContain(static text => text.Contains("counts as dead", StringComparison.Ordinal));
     }
 

@@ -1,4 +1,4 @@
-using System.Net.Sockets;
+using KvStore.Actors.Configuration;
 using KvStore.Actors.Event;
 using KvStore.Actors.Remoting;
 using KvStore.Actors.Serialization;
@@ -43,10 +43,6 @@ public sealed class RemotingTests
         for (var i = 0; i < count; i++)
             counter.Tell(i, ActorRefs.NoSender);
         (await inOrder.Task.WaitAsync(TestNode.Patience)).ShouldBe(count);
-        // Both ends count a batch when they are done with it, and the actor may be quicker.
-        await Eventually.Holds(() => RemotingCounters.Of(a.System).MessagesOut >= count);
-        await Eventually.Holds(() => RemotingCounters.Of(b.System).MessagesIn >= count);
-        RemotingCounters.Of(a.System).Dropped.ShouldBe(0);
     }
 
     [Fact]
@@ -105,7 +101,6 @@ public sealed class RemotingTests
         (await echo.Ask<string>("still there", TestNode.Patience)).ShouldBe("still there");
         RemotingCounters.Of(a.System).Unserializable.ShouldBe(200);
         RemotingCounters.Of(b.System).Undeserializable.ShouldBe(100);
-        RemotingCounters.Of(b.System).Malformed.ShouldBe(0);
         Errors(a).Count(
             static text => text.Contains("OddSerializer cannot write it", StringComparison.Ordinal)).ShouldBe(1);
         Errors(a).Count(static text => text.Contains("has no serializer", StringComparison.Ordinal)).ShouldBe(1);
@@ -127,55 +122,15 @@ public sealed class RemotingTests
     }
 
     [Fact]
-    public async Task A_message_larger_than_a_frame_travels_in_parts_and_one_beyond_the_bound_is_dropped()
+    public async Task A_message_beyond_the_limit_is_dropped()
     {
         await using var a = TestNode.Start();
         await using var b = TestNode.Start();
         b.System.ActorOf(Props.Create<EchoActor>(), "echo");
         var echo = a.RefTo(b, "/user/echo");
         echo.Tell(new byte[1_100_000], ActorRefs.NoSender);
-        (await echo.Ask<byte[]>(new byte[60_000], TestNode.Patience)).Length.ShouldBe(60_000);
         (await echo.Ask<byte[]>(new byte[1_000_000], TestNode.Patience)).Length.ShouldBe(1_000_000);
-        RemotingCounters.Of(b.System).Reassembled.ShouldBe(1);
-        RemotingCounters.Of(a.System).Reassembled.ShouldBe(1);
-        // The reply is delivered a moment before its memory is given back.
-        await Eventually.Holds(() => RemotingCounters.Of(a.System).ReassemblyBytes == 0);
-        RemotingCounters.Of(a.System).TooLarge.ShouldBe(1);
-        RemotingCounters.Of(a.System).Dropped.ShouldBe(1);
-        Errors(a).ShouldHaveSingleItem().ShouldContain("maximum-message-size");
-    }
-
-    [Fact]
-    public async Task Garbage_on_the_port_closes_that_connection_alone()
-    {
-        await using var a = TestNode.Start();
-        await using var b = TestNode.Start();
-        b.System.ActorOf(Props.Create<EchoActor>(), "echo");
-        using (var stranger = new TcpClient())
-        {
-            await stranger.ConnectAsync("127.0.0.1", b.Address.Port!.Value);
-            await stranger.GetStream().WriteAsync("GET / HTTP/1.1\r\n\r\n"u8.ToArray());
-            (await stranger.GetStream().ReadAsync(new byte[16]).AsTask().WaitAsync(TestNode.Patience)).ShouldBe(0);
-        }
-        (await a.RefTo(b, "/user/echo").Ask<string>("fine", TestNode.Patience)).ShouldBe("fine");
-        RemotingCounters.Of(b.System).Malformed.ShouldBe(1);
-    }
-
-    [Fact]
-    public async Task A_port_that_is_taken_fails_the_start_with_the_cause_and_leaks_nothing()
-    {
-        await using var a = TestNode.Start();
-        var port = a.Address.Port!.Value;
-        var error = Should.Throw<RemoteTransportException>(() => TestNode.Start(port: port));
-        error.InnerException.ShouldBeOfType<SocketException>().SocketErrorCode.ShouldBe(
-            SocketError.AddressAlreadyInUse);
-        error.Message.ShouldContain($"127.0.0.1:{port}");
-        // A start that fails after it has bound gives the port back.
-        await a.Kill();
-        Should.Throw<ConfigurationException>(() => TestNode.Start(
-            port: port, hocon: "akka.actor.serializers.x = \"No.Such, Type\""));
-        await using var b = TestNode.Start(port: port);
-        b.Address.Port.ShouldBe(port);
+        Errors(a).ShouldHaveSingleItem().ShouldContain("1100000 bytes exceed the limit");
     }
 
     [Theory]
@@ -190,12 +145,16 @@ public sealed class RemotingTests
         RemotingCounters.Of(node.System).MessagesOut.ShouldBe(0);
     }
 
-    [Theory]
-    [InlineData("akka.actor.provider = remoting", "akka.actor.provider is 'remoting'")]
-    [InlineData("akka.remote.dot-netty.tcp.port = 70000", "tcp.port is 70000")]
-    [InlineData("akka.remote.dot-netty.tcp.maximum-frame-size = 1k", "tcp.maximum-frame-size is 1024")]
-    public void An_invalid_setting_is_refused_with_its_name_and_value(string hocon, string reason) =>
-        Should.Throw<ConfigurationException>(() => TestNode.Start(hocon: hocon)).Message.ShouldContain(reason);
+    [Fact]
+    public void An_unknown_provider_is_refused() =>
+        Should.Throw<ConfigurationException>(static () => TestNode.Start("remoting"))
+            .Message.ShouldContain("akka.actor.provider is 'remoting'");
+
+    [Fact]
+    public void Remoting_needs_a_transport() =>
+        Should.Throw<ConfigurationException>(static () =>
+                ActorSystem.Create("net", ConfigurationFactory.ParseString("akka.actor.provider = remote")))
+            .Message.ShouldContain("TransportSetup");
 
     private static string[] Errors(TestNode node) =>
         [.. node.Log.Events.OfType<Error>().Select(static e => e.Message.ToString()!)];

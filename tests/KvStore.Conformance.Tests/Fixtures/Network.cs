@@ -1,21 +1,21 @@
 namespace KvStore.Conformance.Fixtures;
 
 /// <summary>
-/// Specs of several systems in this process that reach each other over the loopback device, each on a port of its own.
+/// Specs of several systems in this process that reach each other, each on a port of its own.
 /// </summary>
-public abstract class Network(string hocon) : TestKit(ConfigurationFactory.ParseString(hocon), Name)
+public abstract class Network(string hocon) : TestKit(Systems.SetupOf(hocon), Name)
 {
-    internal const string Serializers = """
+    internal static string Serializers => $$"""
         akka.actor {
           serializers {
-            wire = "KvStore.Conformance.Fixtures.WireSerializer, KvStore.Conformance.Tests"
-            special = "KvStore.Conformance.Fixtures.SpecialSerializer, KvStore.Conformance.Tests"
+            wire = "KvStore.Conformance.Fixtures.WireSerializer, {{Assembly}}"
+            special = "KvStore.Conformance.Fixtures.SpecialSerializer, {{Assembly}}"
           }
           serialization-bindings {
-            "KvStore.Conformance.Fixtures.Wire, KvStore.Conformance.Tests" = wire
-            "KvStore.Conformance.Fixtures.Special, KvStore.Conformance.Tests" = special
+            "KvStore.Conformance.Fixtures.Wire, {{Assembly}}" = wire
+            "KvStore.Conformance.Fixtures.Special, {{Assembly}}" = special
           }
-          serialization-identifiers { "KvStore.Conformance.Fixtures.WireSerializer, KvStore.Conformance.Tests" = 4711 }
+          serialization-identifiers { "KvStore.Conformance.Fixtures.WireSerializer, {{Assembly}}" = 4711 }
         }
 
         """;
@@ -24,13 +24,14 @@ public abstract class Network(string hocon) : TestKit(ConfigurationFactory.Parse
 
     private readonly List<ActorSystem> _others = [];
 
+    private static string Assembly => typeof(Network).Assembly.GetName().Name!;
+
     protected static TimeSpan Long { get; } = TimeSpan.FromSeconds(20);
 
     /// <summary>
     /// The settings of a node. Intervals are a tenth of the usual ones, so that no test waits for the defaults.
     /// </summary>
     protected static string Hocon(string provider, int port = 0, string more = "") => Spec.Patience + Serializers + $$"""
-        {{EngineSettings.OfCluster}}
         akka.loglevel = OFF
         akka.actor.provider = {{provider}}
         akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{port}} }
@@ -54,7 +55,7 @@ public abstract class Network(string hocon) : TestKit(ConfigurationFactory.Parse
     /// <summary>Another node.</summary>
     protected ActorSystem StartSystem(string text)
     {
-        var system = ActorSystem.Create(Name, ConfigurationFactory.ParseString(text));
+        var system = ActorSystem.Create(Name, Systems.SetupOf(text));
         _others.Add(system);
         return system;
     }

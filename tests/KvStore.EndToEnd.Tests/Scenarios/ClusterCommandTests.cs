@@ -132,7 +132,6 @@ public sealed class ClusterCommandTests
 
     private static string Address(NodeUnderTest node) => $"akka.tcp://kvstore@{node.Remoting}";
 
-    // Akka.NET's members carry a version, the embedded engine's none.
     private static string[] WithoutVersions(string output) =>
         [.. output.Split('\n').Select(static l => string.Join(" | ", l.Split(" | ").Take(5)))];
 

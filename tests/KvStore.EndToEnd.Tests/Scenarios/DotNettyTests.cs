@@ -6,7 +6,7 @@ namespace KvStore.EndToEnd.Tests.Scenarios;
 [Trait("Category", "Slow")]
 public sealed class DotNettyTests
 {
-    [AkkaOnlyFact]
+    [Fact]
     public async Task Two_nodes_on_DotNetty_form_a_cluster_and_replicate()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(2, "--set", "kv.cluster.transport=dotnetty");

@@ -12,7 +12,7 @@ public sealed class StrangerTests : IDisposable
 
     public void Dispose() => File.Delete(_secretFile);
 
-    [AkkaOnlyFact]
+    [Fact]
     public async Task Without_the_clusters_secret_a_stranger_gets_nothing_and_breaks_nothing()
     {
         var secret = $"{Guid.NewGuid():n}";
@@ -35,7 +35,7 @@ public sealed class StrangerTests : IDisposable
             async () => await cluster.Nodes[0].AskAsync("GET hacked") == "yes", () => cluster.Nodes[0].Output);
     }
 
-    [AkkaOnlyFact]
+    [Fact]
     public async Task In_a_cluster_without_a_secret_garbage_poison_and_writes_of_a_non_member_change_nothing()
     {
         await using var cluster = await StartAsync();

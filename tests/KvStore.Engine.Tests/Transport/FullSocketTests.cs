@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
-using KvStore.Actors.Tests.Remoting;
 using KvStore.Engine.Transport;
 using KvStore.Loop;
 

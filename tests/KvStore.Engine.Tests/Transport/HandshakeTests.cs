@@ -58,7 +58,7 @@ public sealed class HandshakeTests
     [Theory]
     [InlineData("", 1)]
     [InlineData(Ours, 0)]
-    public async Task A_caller_of_the_embedded_engine_is_refused_with_both_versions(string secret, int replies)
+    public async Task A_caller_of_another_version_is_refused_with_both_versions(string secret, int replies)
     {
         const string reason =
             "the peer uses protocol version 3, but this node uses 4: stop all nodes, then start the same build on all";
@@ -126,6 +126,56 @@ public sealed class HandshakeTests
         await RawFrames.ReadToEndAsync(call.Stream);
         heard.ShouldBe([(caller.Address, 1)]);
         node.Counters.Malformed.ShouldBe(1);
+    }
+
+    [Theory]
+    [InlineData("system", "this is the actor system 'test', not 'other'")]
+    [InlineData("target", ", not akka.tcp://test@127.0.0.1:2")]
+    [InlineData("sender", "is this node's own address")]
+    public async Task A_hello_that_is_not_from_a_peer_to_this_node_is_refused(string wrong, string reason)
+    {
+        await using var node = new TestNode();
+        var (sender, target) = wrong switch
+        {
+            "system" => (node.Address.WithSystem("other"), node.Address),
+            "target" => (node.Address.WithPort(1), node.Address.WithPort(2)),
+            _ => (node.Address, node.Address),
+        };
+        var heard = await ExchangeAsync(node, Handshake.Write(new Hello(Channel.Control, new(sender, 1), target)));
+        Handshake.ReadReply(RawFrames.Split(heard).ShouldHaveSingleItem()).Refusal!.ShouldEndWith(reason);
+    }
+
+    [Fact]
+    public async Task The_bytes_of_a_successful_handshake_open_no_second_connection()
+    {
+        using var proxy = new TestProxy();
+        await using var node = new TestNode($"{Ours}\n{proxy.Settings}");
+        await using var caller = new TestNode(Ours);
+        proxy.ForwardTo(node.Endpoint.BoundPort);
+        await using var first = (await caller.CallAsync(node, Channel.Outside)).Stream;
+        var overheard = proxy.Recorded.Single(static bytes => bytes[Frames.LengthBytes] == (byte)FrameKind.Hello);
+        RawFrames.Split(overheard).Last()[0].ShouldBe((byte)FrameKind.Proof);
+
+        var heard = await ExchangeAsync(node, overheard);
+
+        RawFrames.Split(heard).ShouldHaveSingleItem()[0].ShouldBe((byte)FrameKind.Challenge);
+    }
+
+    [Fact]
+    public void The_proof_of_a_caller_is_not_that_of_a_listener()
+    {
+        var secret = new ClusterSecret(new string('s', ClusterSecret.MinCharacters));
+        var proof = secret.Prove(HandshakeEnd.Caller, "said"u8);
+        secret.IsProof(HandshakeEnd.Caller, "said"u8, proof).ShouldBeTrue();
+        secret.IsProof(HandshakeEnd.Listener, "said"u8, proof).ShouldBeFalse();
+    }
+
+    [Fact]
+    public void A_short_secret_is_refused_and_not_repeated()
+    {
+        var error = Should.Throw<ConfigurationException>(static () => new ClusterSecret("hunter2"));
+        error.Message.ShouldContain("at least 32");
+        error.Message.ShouldNotContain("hunter2");
     }
 
     private static async Task<byte[]> ExchangeAsync(TestNode node, byte[] bytes)

@@ -6,6 +6,13 @@ namespace KvStore.Engine.Tests.Transport;
 
 public sealed class SocketSettingsTests
 {
+    [Theory]
+    [InlineData("port = 70000", "tcp.port is 70000")]
+    [InlineData("maximum-frame-size = 1k", "tcp.maximum-frame-size is 1024")]
+    [InlineData("maximum-message-size = 1k", "tcp.maximum-message-size is 1024")]
+    public void A_setting_out_of_its_range_is_refused_with_its_value(string tcp, string reason) =>
+        Should.Throw<ConfigurationException>(() => new TestNode(tcp)).Message.ShouldContain(reason);
+
     [Fact]
     public async Task DotNettys_socket_options_and_timeout_apply_to_both_ends()
     {

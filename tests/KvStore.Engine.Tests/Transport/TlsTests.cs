@@ -1,5 +1,6 @@
+using System.Net.Security;
+using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
-using KvStore.Actors.Tests.Remoting;
 
 namespace KvStore.Engine.Tests.Transport;
 
@@ -99,6 +100,38 @@ public sealed class TlsTests : IDisposable
         a.Send(b, "named");
         (await b.ReceiveAsync()).ShouldBe("named");
     }
+
+    [Theory]
+    [InlineData("on", false)]
+    [InlineData("off", true)]
+    public async Task A_caller_without_a_certificate_is_accepted_only_if_none_is_required(string mutual, bool accepts)
+    {
+        await using var node = new TestNode($"{Pem("a", _ours)}\nssl.require-mutual-authentication = {mutual}");
+        using var client = new TcpClient();
+        await client.ConnectAsync("127.0.0.1", node.Endpoint.BoundPort);
+        await using var stream = new SslStream(client.GetStream(), false, static (_, _, _, _) => true);
+        var hello = new Hello(Channel.Outside, new(node.Address.WithPort(1), 1), node.Address);
+
+        var error = await Record.ExceptionAsync(async () =>
+        {
+            await stream.AuthenticateAsClientAsync("127.0.0.1");
+            var handshake = new HandshakeStream(stream, new FrameReader(Frames.MaxHandshakeBytes), secret: null);
+            (await handshake.CallAsync(hello, CancellationToken.None)).Accepted.ShouldNotBeNull();
+        });
+
+        (error is null).ShouldBe(accepts, $"{error}");
+        if (!accepts)
+            (await node.FirstWarningAsync()).ShouldContain("the peer presented no certificate");
+    }
+
+    [Theory]
+    [InlineData("", "certificate.path is missing")]
+    [InlineData("absent.pfx", "cannot be used")]
+    [InlineData("a.roots", "cannot be used")]
+    public void A_certificate_that_cannot_be_read_fails_the_start(string file, string reason) =>
+        Should.Throw<ConfigurationException>(
+                () => new TestNode(Settings("a", file == "" ? "" : $"path = \"{PathOf(file)}\"")))
+            .Message.ShouldContain(reason);
 
     private string Pem(string name, TestCertificates authority, string host = "127.0.0.1")
     {

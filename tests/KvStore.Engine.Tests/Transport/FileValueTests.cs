@@ -1,4 +1,4 @@
-namespace KvStore.Actors.Tests.Remoting;
+namespace KvStore.Engine.Tests.Transport;
 
 public sealed class FileValueTests : IDisposable
 {

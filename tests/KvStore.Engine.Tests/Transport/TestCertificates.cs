@@ -2,7 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace KvStore.Actors.Tests.Remoting;
+namespace KvStore.Engine.Tests.Transport;
 
 /// <summary>An authority of a test's own, and what it issues. Nothing of it is trusted by the system.</summary>
 internal sealed class TestCertificates : IDisposable
@@ -22,8 +22,6 @@ internal sealed class TestCertificates : IDisposable
         _root = request.CreateSelfSigned(s_from, s_from.AddDays(30));
     }
 
-    public X509Certificate2Collection Roots => [X509CertificateLoader.LoadCertificate(_root.RawData)];
-
     public string RootPem => _root.ExportCertificatePem();
 
     /// <summary>A node's certificate with its key, made out to a host.</summary>
@@ -41,13 +39,6 @@ internal sealed class TestCertificates : IDisposable
         return X509CertificateLoader.LoadPkcs12(
             bare.CopyWithPrivateKey(key).Export(X509ContentType.Pkcs12), null, X509KeyStorageFlags.Exportable);
     }
-
-    public TlsSettings Settings(
-        string host = "127.0.0.1", bool mutual = true, bool hostname = false, bool suppress = false) =>
-        new(
-            Issue(host),
-            trusted: Roots) { RequiresMutualAuthentication =
-                mutual, ValidatesHostname = hostname, SuppressesValidation = suppress };
 
     public void Dispose()
     {

@@ -1,15 +1,12 @@
 using System.Diagnostics;
-using KvStore.Actors.Remoting;
 using Xunit.Abstractions;
 
-namespace KvStore.Actors.Tests.Remoting;
+namespace KvStore.Engine.Tests.Transport;
 
 public sealed class FrameReaderTests(ITestOutputHelper output)
 {
     private static readonly int FuzzInputs = FuzzRuns.Of(1_000_000);
     private const int MaxFrameBytes = 128_000;
-    private const int MaxMessageBytes = 200_000;
-    private const int PartedFrameBytes = 8 * 1024;
 
     [Fact]
     public void The_buffer_of_a_large_frame_is_kept_until_a_small_one_comes()
@@ -37,7 +34,6 @@ public sealed class FrameReaderTests(ITestOutputHelper output)
         for (var run = 0; run < 10; run++)
         {
             var reader = new FrameReader(MaxFrameBytes);
-            var messages = NewReader();
             var received = new List<string>();
             var at = 0;
             while (at < stream.Length)
@@ -48,11 +44,7 @@ public sealed class FrameReaderTests(ITestOutputHelper output)
                 at += count;
                 reader.Received(count);
                 while (reader.TryRead(out var frame))
-                {
-                    if (messages.TryRead(frame, out var message, out _))
-                        received.Add(Describe(message));
-                    messages.Done();
-                }
+                    received.Add(Convert.ToHexString(FrameChecksum.Verify(frame)[1..]));
             }
             received.ShouldBe(sent);
         }
@@ -60,10 +52,10 @@ public sealed class FrameReaderTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(20)]
-    [InlineData(PartedFrameBytes + 100)]
+    [InlineData(8300)]
     public void No_message_comes_of_frames_in_which_a_bit_has_changed(int payloadBytes)
     {
-        var stream = Encode(new MessageFrameWriter(), "/user/store", "/user/sender", "M", new byte[payloadBytes]);
+        var stream = RawFrames.Message(new byte[payloadBytes]);
         Feed(stream).ShouldBe(1);
         for (var at = 0; at < stream.Length; at++)
         {
@@ -125,52 +117,13 @@ public sealed class FrameReaderTests(ITestOutputHelper output)
         reader.BufferBytes.ShouldBe(FrameReader.UsualBytes);
     }
 
-    [Fact]
-    public void A_name_is_written_out_once_and_then_takes_two_bytes()
-    {
-        var writer = new MessageFrameWriter();
-        var first = Encode(writer, "/user/store/of/this/node", "/user/sender", "Mutations", [1, 2, 3]);
-        var second = Encode(writer, "/user/store/of/this/node", "/user/sender", "Mutations", [1, 2, 3]);
-        second.Length.ShouldBe(4 + 1 + 2 + 2 + 4 + 2 + 3 + 4);
-        first.Length.ShouldBeGreaterThan(second.Length + 30);
-        var reader = NewReader();
-        var a = Read(reader, first).Recipient;
-        var b = Read(reader, second).Recipient;
-        b.ShouldBeSameAs(a, "so that what it was resolved to can be kept in it");
-    }
-
-    [Fact]
-    public void Names_that_fall_into_one_slot_displace_each_other_and_stay_right()
-    {
-        var writer = new MessageFrameWriter();
-        var reader = NewReader();
-        var names = Enumerable.Range(0, 20_000).Select(i => $"/user/{i % 3000}").ToArray();
-        foreach (var name in names)
-        {
-            var message = Read(reader, Encode(writer, name, name + "/sender", "m" + name, []));
-            message.Recipient.Text.ShouldBe(name);
-            message.Sender!.Text.ShouldBe(name + "/sender");
-            message.Manifest.Text.ShouldBe("m" + name);
-        }
-    }
-
-    [Fact]
-    public void Long_names_are_sent_but_not_kept()
-    {
-        var writer = new MessageFrameWriter();
-        var name = "/" + new string('ä', 700);
-        var first = Encode(writer, name, null, "", []);
-        Encode(writer, name, null, "", []).Length.ShouldBe(first.Length);
-        Read(NewReader(), first).Recipient.Text.ShouldBe(name);
-    }
-
     [Trait("Category", FuzzRuns.Category)]
     [Fact]
     public void Random_and_mutated_streams_give_frames_or_one_kind_of_error_within_bounded_memory()
     {
         var random = new Random(99);
         var samples = Enumerable.Range(0, 50).Select(_ => SampleStream(random, 3).Stream)
-            .Append(Encode(new MessageFrameWriter(), "/user/store", null, "M", new byte[20_000]))
+            .Append(RawFrames.Message(new byte[20_000]))
             .Append(
                 Handshake.Write(
                     new Hello(
@@ -207,7 +160,7 @@ public sealed class FrameReaderTests(ITestOutputHelper output)
         largest.ShouldBeLessThan(512 * 1024);
     }
 
-    /// <summary>With checksums that match, or next to no input would get as far as the names and the parts.</summary>
+    /// <summary>With checksums that match, or next to no stream would be read past its first change.</summary>
     private static byte[] Resealed(ReadOnlySpan<byte> input)
     {
         var bytes = input.ToArray();
@@ -216,7 +169,7 @@ public sealed class FrameReaderTests(ITestOutputHelper output)
             var size = Frames.LengthBytes + (long)BitConverter.ToUInt32(rest);
             if (size <= Frames.LengthBytes + FrameChecksum.Bytes || size > rest.Length)
                 break;
-            if ((FrameKind)rest[Frames.LengthBytes] is FrameKind.Message or FrameKind.Begin or FrameKind.Part)
+            if ((FrameKind)rest[Frames.LengthBytes] is FrameKind.Message)
                 FrameChecksum.Seal(rest[..(int)size]);
             rest = rest[(int)size..];
         }
@@ -227,8 +180,6 @@ public sealed class FrameReaderTests(ITestOutputHelper output)
     private static int Feed(ReadOnlySpan<byte> input)
     {
         var reader = new FrameReader(MaxFrameBytes);
-        var budget = new ReassemblyBudget(MaxMessageBytes);
-        var messages = new MessageFrameReader(new ChunkAssembly(MaxMessageBytes, budget));
         var frames = 0;
         while (!input.IsEmpty)
         {
@@ -243,10 +194,8 @@ public sealed class FrameReaderTests(ITestOutputHelper output)
                     Handshake.ReadHello(frame);
                 else if (frame[0] is (byte)FrameKind.Accept or (byte)FrameKind.Refuse)
                     Handshake.ReadReply(frame);
-                else if (!messages.TryRead(frame, out _, out _))
-                    continue;
-                budget.HeldBytes.ShouldBeLessThanOrEqualTo(MaxMessageBytes);
-                messages.Done();
+                else
+                    FrameChecksum.Verify(frame);
                 frames++;
             }
         }
@@ -255,46 +204,15 @@ public sealed class FrameReaderTests(ITestOutputHelper output)
 
     private static (byte[] Stream, List<string> Sent) SampleStream(Random random, int count)
     {
-        var writer = new MessageFrameWriter();
         var stream = new MemoryStream();
         var sent = new List<string>();
         for (var i = 0; i < count; i++)
         {
             var payload = new byte[random.Next(i % 50 == 49 ? 40_000 : 40)];
             random.NextBytes(payload);
-            var recipient = $"/user/actor-{random.Next(5)}";
-            var sender = random.Next(2) == 0 ? null : $"akka.tcp://kv@host:1/temp/${random.Next(1000)}";
-            var manifest = random.Next(3) == 0 ? "" : "Manifest";
-            stream.Write(Encode(writer, recipient, sender, manifest, payload));
-            sent.Add($"{recipient} {sender} 17 {manifest} {Convert.ToHexString(payload)}");
+            stream.Write(RawFrames.Message(payload));
+            sent.Add(Convert.ToHexString(payload));
         }
         return (stream.ToArray(), sent);
-    }
-
-    private static MessageFrameReader NewReader() =>
-        new(new ChunkAssembly(MaxMessageBytes, new ReassemblyBudget(MaxMessageBytes)));
-
-    private static InboundFrame Read(MessageFrameReader reader, byte[] framed)
-    {
-        reader.TryRead(framed.AsSpan(4), out var message, out _).ShouldBeTrue();
-        return message;
-    }
-
-    private static string Describe(InboundFrame frame) =>
-        $"{frame.Recipient} {frame.Sender} {frame.SerializerId} {frame.Manifest} {Convert.ToHexString(frame.Payload)}";
-
-    private static byte[] Encode(
-        MessageFrameWriter writer, string recipient, string? sender, string manifest, byte[] payload)
-    {
-        var size = writer.Measure(recipient, sender, manifest, payload.Length);
-        if (payload.Length > PartedFrameBytes)
-        {
-            var parts = new byte[MessageFrameWriter.MeasureParts(size, payload.Length, PartedFrameBytes)];
-            writer.WriteParts(recipient, sender, 17, manifest, payload, PartedFrameBytes, parts);
-            return parts;
-        }
-        var bytes = new byte[size];
-        writer.Write(recipient, sender, 17, manifest, payload, bytes);
-        return bytes;
     }
 }

@@ -6,8 +6,7 @@ using KvStore.Hocon;
 namespace KvStore.Host.Tests.Configuration;
 
 /// <summary>
-/// The <c>akka</c> settings of the embedded engine, which earlier releases ran on, and those of Akka.NET's packages,
-/// as Akka.NET's own readers see them after the host has loaded them.
+/// The <c>akka</c> settings, as Akka.NET's own readers see them after the host has loaded them.
 /// </summary>
 public sealed class AkkaSettingTests
 {
@@ -17,20 +16,19 @@ public sealed class AkkaSettingTests
     // Off is refused.
     private const string TerminateSystem = "akka.coordinated-shutdown.terminate-actor-system";
 
-    // The one default of either engine that a node can't run with.
+    // The one default of Akka.NET that a node can't run with.
     private static readonly HoconObject ClusterProvider = HoconDocument.Parse("akka.actor.provider = cluster");
 
-    private static readonly Dictionary<string, HoconNode> EmbeddedDefaults = Spellings.Leaves(
-        ClusterProvider.WithFallback(Resource(typeof(AkkaSettingTests), "engine.embedded.conf"))
-            .WithFallback(Resource(typeof(AkkaSettingTests), "embedded.reference.conf"))).ToDictionary();
+    private static readonly Dictionary<string, HoconNode> Samples =
+        Spellings.Leaves(Resource(typeof(AkkaSettingTests), "akka-settings.conf")).ToDictionary();
 
     // They need a certificate, and a strategy that reads it.
     private static readonly string[] Dependent = [$"{Tcp}.enable-ssl", $"{Resolver}.static-quorum.quorum-size"];
 
-    public static TheoryData<string> Embedded => [.. EmbeddedDefaults.Keys];
+    public static TheoryData<string> Common => [.. Samples.Keys];
 
     public static TheoryData<string> Typed =>
-        [.. EmbeddedDefaults.Keys.Where(static path => path != TerminateSystem && Other(path) is not null)];
+        [.. Samples.Keys.Where(static path => path != TerminateSystem && Other(path) is not null)];
 
     public static TheoryData<Type, string> References => new()
     {
@@ -42,10 +40,10 @@ public sealed class AkkaSettingTests
     };
 
     [Theory]
-    [MemberData(nameof(Embedded))]
-    public void A_setting_of_the_embedded_engine_may_be_set_to_its_default_there(string path)
+    [MemberData(nameof(Common))]
+    public void A_common_setting_is_accepted(string path)
     {
-        var value = EmbeddedDefaults[path] is HoconScalar scalar ? JsonSerializer.Serialize(scalar.Text) : "[]";
+        var value = Samples[path] is HoconScalar scalar ? JsonSerializer.Serialize(scalar.Text) : "[]";
         Load($"{path}={value}").HasPath(path).ShouldBeTrue();
     }
 
@@ -103,10 +101,6 @@ public sealed class AkkaSettingTests
     [InlineData("akka.cluster.allow-weakly-up-members=no", "off")]
     [InlineData("akka.remote.log-frame-size-exceeding=1.5k", "1536b")]
     [InlineData("akka.coordinated-shutdown.phases.service-stop.timeout=20000us", "20ms")]
-    [InlineData(
-        "akka.actor.store-dispatcher.type=CallingThreadDispatcher",
-        "KvStore.Engine.Dispatch.CarrierDispatcherConfigurator, KvStore.Engine")]
-    [InlineData("akka.remote.use-dispatcher=akka.actor.store-dispatcher", "akka.actor.carrier-dispatcher")]
     public void A_value_that_its_default_does_not_suggest_is_translated(string setting, string expected) =>
         Load(setting).GetString(setting.Split('=')[0]).ShouldBe(expected);
 
@@ -165,7 +159,7 @@ public sealed class AkkaSettingTests
 
     // A value that is not the default, with Akka.NET's reader for its type; null for texts and lists.
     private static (string[] Spellings, Func<Config, object?> Read, object Expected)? Other(string path) =>
-        (EmbeddedDefaults[path] as HoconScalar)?.Text switch
+        (Samples[path] as HoconScalar)?.Text switch
         {
             null => null,
             _ when Dependent.Contains(path) => null,

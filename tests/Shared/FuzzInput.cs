@@ -1,4 +1,4 @@
-namespace KvStore.Actors.Tests;
+namespace KvStore.Tests;
 
 /// <summary>
 /// Hostile bytes from a seed: random ones, and valid ones with a few bytes changed, cut off or added.
