@@ -8,7 +8,8 @@ namespace KvStore.Node;
 /// <summary>Opens and identifies the data folder of a <see cref="StoreNode"/> whose owner has not.</summary>
 internal static class NodeFolder
 {
-    /// <summary>Opens the configured folder. Without a usable one, it logs the reason and returns null.</summary>
+    /// <summary>Opens the configured folder. Without one, it logs the reason and returns null.</summary>
+    /// <exception cref="DataFolderException">The folder is in use, or can't be created or written.</exception>
     public static FileDisk? Open(NodeSettings settings, string group, ILoggingAdapter log)
     {
         // A spare stores nothing, and its folder stays new until it has a group.
@@ -22,7 +23,7 @@ internal static class NodeFolder
         // Programs that configure nothing rely on an empty node at each start, and on running several in one directory.
         if (settings.NamesDurability
             || Path.GetDirectoryName(folder) != Path.GetDirectoryName(new DurabilitySettings().Folder))
-            return TryOpen(folder, log);
+            return new FileDisk(folder);
         log.Warning(
             "this node keeps its data only in memory, and loses it when it stops: set kv.data-folder to keep it, "
             + "or kv.durability = off if that is intended");
@@ -42,22 +43,6 @@ internal static class NodeFolder
             FolderIdentity.Adopt(files, writer.Value, group);
         var stored = files.Identify(given, group).Replica;
         return identity with { ReplicaId = writer == given ? given : stored };
-    }
-
-    // Opening reads no data, so a damaged folder still fails the start.
-    private static FileDisk? TryOpen(string folder, ILoggingAdapter log)
-    {
-        try
-        {
-            return new FileDisk(folder);
-        }
-        catch (DataFolderException error)
-        {
-            log.Warning(
-                "this node keeps its data only in memory ({0}): pass a FileDisk to require the folder",
-                error.Message.TrimEnd('.'));
-            return null;
-        }
     }
 
     private static ReplicaId? WriterOf(FileDisk disk)

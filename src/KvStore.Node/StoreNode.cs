@@ -48,7 +48,9 @@ public sealed class StoreNode
     /// The data folder, which becomes the node's. With null, the node opens the one that is configured, if any.
     /// </param>
     /// <exception cref="NodeSettingsException"><c>kv.group</c> disagrees with the system's roles.</exception>
-    /// <exception cref="DataFolderException">The data folder is damaged, or belongs to another group.</exception>
+    /// <exception cref="DataFolderException">
+    /// The data folder is in use, unwritable or damaged, or belongs to another group.
+    /// </exception>
     public StoreNode(
         INodeRuntime runtime, NodeSettings settings, NodeIdentity identity, TimeProvider time, IDisk? disk = null)
         : this(runtime, settings, identity, time, disk, recovery: null)

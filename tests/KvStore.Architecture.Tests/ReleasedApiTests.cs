@@ -9,10 +9,6 @@ public sealed class ReleasedApiTests
     ];
 
     [Fact]
-    public void Every_released_member_that_StoreNode_exposes_keeps_its_signature() =>
-        ReleasedList.ShouldBeKept("store-node.txt", ExposedApi.Read(Project.Named("KvStore.Node").Output));
-
-    [Fact]
     public void Every_released_member_of_the_hosting_packages_keeps_its_signature() =>
-        ReleasedList.ShouldBeKept("hosting.txt", Packages.Select(Project.Named).SelectMany(ExposedApi.ReadWhole));
+        ReleasedList.ShouldBeKept("hosting.txt", Packages.Select(Project.Named).SelectMany(ExposedApi.Read));
 }

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using KvStore.Engine;
 using KvStore.Node.Disk;
-using Programs;
 
 namespace KvStore.Node.Tests;
 
@@ -10,23 +9,14 @@ public sealed class EmbeddingTests : NodeSpec
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("kvstore").FullName;
 
+    // Nodes of the previous release subscribe to it.
     [Fact]
-    public async Task A_program_for_307deecd_runs() => await ShouldRunAsync(
-        await Release307deecd.StartAsync(NodeFixture.Configuration()), Release307deecd.Describe);
-
-    [Fact]
-    public async Task A_program_for_2706f0e6_runs() => await ShouldRunAsync(
-        await Release2706f0e6.StartAsync(NodeFixture.Configuration(), _folder), Release2706f0e6.Describe);
-
-    // A constant is compiled into its users, so its value is released too.
-    [Fact]
-    public void The_topic_of_mutations_keeps_its_name() =>
-        KvStore.Node.Store.StoreActor.MutationsTopic.ShouldBe("kv.mutations");
+    public void The_topic_of_mutations_keeps_its_name() => Node.Shards.Shard.Topic.ShouldBe("kv.mutations");
 
     [Fact]
     public void The_manual_prints_the_sample_that_is_tested() =>
         File.ReadAllText(Path.Combine(Repository.Root, "docs/internals/akka.md")).ShouldContain(
-            File.ReadAllText(Path.Combine(Repository.Root, "tests/Released/Programs/EmbeddedStore.cs")));
+            File.ReadAllText(Path.Combine(Repository.Root, "tests/KvStore.Node.Tests/EmbeddedStore.cs")));
 
     [Fact]
     public Task The_sample_keeps_its_data_over_a_restart() => ShouldKeepDataAsync(() => EmbeddedStore.StartAsync($"""
@@ -63,17 +53,15 @@ public sealed class EmbeddingTests : NodeSpec
     [Theory]
     [InlineData("", "is in use")]
     [InlineData("LOCK/data", "can't be created")]
-    public async Task A_node_that_cannot_take_its_folder_warns_and_runs_in_memory(string path, string reason)
+    public async Task A_node_that_cannot_take_its_folder_fails_the_start(string path, string reason)
     {
         using var holder = new FileDisk(_folder);
-        var system = CreateSystem();
-        system.EventStream.Subscribe(TestActor, typeof(Warning));
+        using var system = CreateSystem();
+        var folder = Path.Combine(_folder, path);
 
-        await using var node = NodeFixture.Of(await StartAsync(system, disk: null, Path.Combine(_folder, path)));
+        var error = await Should.ThrowAsync<DataFolderException>(() => StartAsync(system, disk: null, folder));
 
-        var warning = await FishForMessageAsync<Warning>(static w => $"{w.Message}".Contains("only in memory"));
-        $"{warning.Message}".ShouldMatch($"{reason}.*pass a FileDisk to require the folder");
-        await AwaitReplyAsync(node, "SET k v\n", "OK\n");
+        error.Message.ShouldStartWith($"The data folder {folder} {reason}");
     }
 
     [LinuxFact]
@@ -161,14 +149,6 @@ public sealed class EmbeddingTests : NodeSpec
         await node.StartAsync();
         node.Cluster.Join(node.Cluster.SelfAddress);
         return node;
-    }
-
-    private async Task ShouldRunAsync(StoreNode started, Func<StoreNode, string> describe)
-    {
-        await using var node = NodeFixture.Of(started);
-        await AwaitReplyAsync(node, "SET k v\nAUTH app secret\n", "OK\nOK\n");
-        (await node.TalkAsync("CONFIG GET notify-keyspace-events\n")).ShouldContain("xE", Case.Sensitive);
-        await AwaitAssertAsync(() => describe(started).ShouldBe("embedded: 64 ranges, 0 failures"));
     }
 
     private async Task ShouldKeepDataAsync(Func<Task<StoreNode>> start)

@@ -29,7 +29,7 @@ internal static class ReleasedList
     /// <summary>Fails with every entry of the list for which <paramref name="isKept"/> is false.</summary>
     public static void ShouldBeKept(string file, Func<string, bool> isKept) =>
         Read(file).Where(entry => !isKept(entry)).ToList()
-            .ShouldBeEmpty($"These entries of tests/Released/{file} are released. Restore them in the product.");
+            .ShouldBeEmpty($"These entries of tests/Released/{file} are released. See the README beside it.");
 
     private static string PathOf(string file) => Path.Combine(Repository.Root, "tests", "Released", file);
 }

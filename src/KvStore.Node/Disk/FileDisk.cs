@@ -174,18 +174,11 @@ public sealed partial class FileDisk : IRepairableDisk, IHistoryDisk
             _thread.Join();
     }
 
-    /// <summary>Reads the folder's identity, or gives it one at its first start.</summary>
-    /// <param name="fresh">Random: the replica id of a folder that has none.</param>
-    /// <exception cref="DataFolderException">It can't be read or written, is damaged, or of a later
-    /// version.</exception>
-    public FolderIdentity Identify(ReplicaId fresh) =>
-        Mend(FolderIdentity.ReadOrCreate(this, fresh, SlotMap.DefaultGroup));
-
     /// <summary>Reads the identity of a folder of this group, or gives it one at its first start.</summary>
     /// <param name="fresh">The replica id for a new folder; random.</param>
     /// <param name="group">The node's group.</param>
     /// <exception cref="DataFolderException">The identity is unusable, or names another group.</exception>
-    public FolderIdentity Identify(ReplicaId fresh, string group)
+    public FolderIdentity Identify(ReplicaId fresh, string group = SlotMap.DefaultGroup)
     {
         RemovalMark.ThrowIfIn(Folder);
         var identity = FolderIdentity.ReadOrCreate(this, fresh, group);

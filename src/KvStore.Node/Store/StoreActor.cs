@@ -27,9 +27,6 @@ namespace KvStore.Node.Store;
 /// </summary>
 public sealed class StoreActor : UntypedActor, IWithTimers
 {
-    /// <summary>The topic to which the default group publishes its mutations.</summary>
-    public const string MutationsTopic = Shard.Topic;
-
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly TimeProvider _time;

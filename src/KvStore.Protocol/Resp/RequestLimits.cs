@@ -17,11 +17,6 @@ public sealed record RequestLimits
     public const int MaxCommandsPerBatch = 1024;
 
     /// <summary>
-    /// Commands in one transaction before release 0.5.0. Now only <see cref="MaxTransactionBytes"/> bounds them.
-    /// </summary>
-    public const int MaxCommandsPerTransaction = 256 * 1024;
-
-    /// <summary>
     /// The longest key that any node can be configured to accept. Each node holds the keys of all, so that it reads
     /// those that it would not write itself.
     /// </summary>

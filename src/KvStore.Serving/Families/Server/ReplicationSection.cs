@@ -152,9 +152,6 @@ internal static class ReplicationSection
         info.Field("consensus_terms", counters.Terms);
         info.Field("linearizable_ballots_refused", counters.Outbid);
         info.Field("promises_open", sequencer.HasTail ? 1 : 0);
-        // Released names of events that cannot happen.
-        info.Field("linearizable_reads_written", 0);
-        info.Field("promises_dropped", 0);
     }
 
     private static void WritePeers(Status status, InfoText info)
