@@ -179,9 +179,6 @@ public sealed record ReplicaSettings
     /// <summary>The bound on each wait of a command for the voters; <c>kv.consistency.timeout</c>.</summary>
     public long QuorumTimeoutMs { get; init; } = 5_000;
 
-    /// <summary>Has no effect. Programs written for 0.1.0 may set it.</summary>
-    public int BallotMs { get; init; } = 400;
-
     /// <summary>
     /// A node whose wall clock is further than this from the clocks of most of its live peers refuses client writes:
     /// its versions would beat, or lose to, all others for as long; <c>kv.replication.max-drift</c>.
