@@ -6,13 +6,13 @@ namespace KvStore.EndToEnd.Tests.Upgrade;
 /// <summary>This build reads the data folders and backups of released builds.</summary>
 public sealed class ReleaseFixtureTests : FixtureSpec
 {
-    private const string Last = "5246341e";
+    private const string Last = "2bb3886b5";
 
     public static TheoryData<string> Others =>
     [
-        "9f5f7db", "934514a", "format3", "format4", "307deecd", "307deecd-groups", "2706f0e6", "2706f0e6-groups",
-        "c8c52c8c", "c8c52c8c-groups", "cf0850d0", "cf0850d0-groups", "87bdfa80", "87bdfa80-groups",
-        "5246341e-groups",
+        "9f5f7db", "934514a", "format3", "format4", "307deecd", "307deecd-groups", "b3b63ada", "2706f0e6",
+        "2706f0e6-groups", "c8c52c8c", "c8c52c8c-groups", "cf0850d0", "cf0850d0-groups", "87bdfa80", "87bdfa80-groups",
+        "5246341e", "5246341e-groups", "2bb3886b5-groups",
     ];
 
     [Theory]
@@ -77,6 +77,8 @@ public sealed class ReleaseFixtureTests : FixtureSpec
     [InlineData("87bdfa80-groups")]
     [InlineData("5246341e")]
     [InlineData("5246341e-groups")]
+    [InlineData("2bb3886b5")]
+    [InlineData("2bb3886b5-groups")]
     [Trait("Category", "Gate")]
     public async Task The_history_in_the_folders_of_a_release_restores_a_past_moment(string release)
     {
@@ -100,7 +102,7 @@ public sealed class ReleaseFixtureTests : FixtureSpec
         await StartAllAsync(Path.Combine(folder, "data"), expected.Flags);
         await ShouldAllMatchAsync(expected);
         if (release is "2706f0e6-groups" or "c8c52c8c-groups" or "cf0850d0-groups" or "87bdfa80-groups"
-            or "5246341e-groups")
+            or "5246341e-groups" or "2bb3886b5-groups")
             await ShouldHaveSettingsAndPinsAsync();
         return (folder, expected);
     }
