@@ -23,8 +23,8 @@ public sealed class StoreNode
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>
-    /// Creates the actors in the caller's system. The node serves when it has joined and loaded. It ends
-    /// with its membership, see <see cref="WasExcluded"/>.
+    /// Creates the actors in the caller's system. The node serves when it has joined and loaded. It ends with its
+    /// membership, see <see cref="WasExcluded"/>.
     /// </summary>
     /// <param name="system">With provider <c>cluster</c>.</param>
     /// <param name="settings">What the node is told.</param>

@@ -28,8 +28,7 @@ public sealed partial class SizeTests
     {
         ["KvStore.Actors"] = 3,
         ["KvStore.Actors.Cluster"] = 3,
-        ["KvStore.Actors.Remoting"] = 1,
-        ["KvStore.Actors.Tests"] = 8,
+        ["KvStore.Actors.Tests"] = 6,
         ["KvStore.Cli"] = 6,
         ["KvStore.Cli.Tests"] = 3,
         ["KvStore.Commands.Tests"] = 12,

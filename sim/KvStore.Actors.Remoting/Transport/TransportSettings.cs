@@ -8,7 +8,7 @@ internal sealed record TransportSettings(string System, int Uid, string Hostname
     private const int DefaultFrameBytes = 128_000;
     private const int FramesPerMessage = 16;
 
-    public string Protocol => "akka.tcp";
+    public string Protocol { get; } = "akka.tcp";
 
     /// <summary>Reads Akka.NET's keys, which have its defaults.</summary>
     public static TransportSettings Read(Config config, string system, int uid) => new(

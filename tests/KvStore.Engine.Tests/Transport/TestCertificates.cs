@@ -7,7 +7,7 @@ namespace KvStore.Engine.Tests.Transport;
 /// <summary>An authority of a test's own, and what it issues. Nothing of it is trusted by the system.</summary>
 internal sealed class TestCertificates : IDisposable
 {
-    private static readonly DateTimeOffset s_from = DateTimeOffset.UtcNow.AddDays(-1);
+    private static readonly DateTimeOffset From = DateTimeOffset.UtcNow.AddDays(-1);
 
     private readonly ECDsa _key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
     private readonly X509Certificate2 _root;
@@ -19,7 +19,7 @@ internal sealed class TestCertificates : IDisposable
             new X509BasicConstraintsExtension(
                 certificateAuthority: true, hasPathLengthConstraint: false, 0, critical: true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign, critical: true));
-        _root = request.CreateSelfSigned(s_from, s_from.AddDays(30));
+        _root = request.CreateSelfSigned(From, From.AddDays(30));
     }
 
     public string RootPem => _root.ExportCertificatePem();
@@ -35,7 +35,7 @@ internal sealed class TestCertificates : IDisposable
         else
             names.AddDnsName(host);
         request.CertificateExtensions.Add(names.Build());
-        using var bare = request.Create(_root, s_from, s_from.AddDays(20), RandomNumberGenerator.GetBytes(8));
+        using var bare = request.Create(_root, From, From.AddDays(20), RandomNumberGenerator.GetBytes(8));
         return X509CertificateLoader.LoadPkcs12(
             bare.CopyWithPrivateKey(key).Export(X509ContentType.Pkcs12), null, X509KeyStorageFlags.Exportable);
     }

@@ -5,9 +5,7 @@ using KvStore.Hocon;
 
 namespace KvStore.Host.Tests.Configuration;
 
-/// <summary>
-/// The <c>akka</c> settings, as Akka.NET's own readers see them after the host has loaded them.
-/// </summary>
+/// <summary>The <c>akka</c> settings, as Akka.NET's own readers see them after the host has loaded them.</summary>
 public sealed class AkkaSettingTests
 {
     private const string Tcp = "akka.remote.dot-netty.tcp";
