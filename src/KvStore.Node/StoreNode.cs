@@ -23,8 +23,8 @@ public sealed class StoreNode
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>
-    /// Creates the actors in the caller's system. The node serves when it has joined and loaded. On Akka.NET it ends
-    /// with its membership, see <see cref="WasExcluded"/>.
+    /// Creates the actors in the caller's system. The node serves when it has joined and loaded. It ends with its
+    /// membership, see <see cref="WasExcluded"/>.
     /// </summary>
     /// <param name="system">With provider <c>cluster</c>.</param>
     /// <param name="settings">What the node is told.</param>
@@ -48,7 +48,9 @@ public sealed class StoreNode
     /// The data folder, which becomes the node's. With null, the node opens the one that is configured, if any.
     /// </param>
     /// <exception cref="NodeSettingsException"><c>kv.group</c> disagrees with the system's roles.</exception>
-    /// <exception cref="DataFolderException">The data folder is damaged, or belongs to another group.</exception>
+    /// <exception cref="DataFolderException">
+    /// The data folder is in use, unwritable or damaged, or belongs to another group.
+    /// </exception>
     public StoreNode(
         INodeRuntime runtime, NodeSettings settings, NodeIdentity identity, TimeProvider time, IDisk? disk = null)
         : this(runtime, settings, identity, time, disk, recovery: null)

@@ -30,7 +30,7 @@ public sealed record NodeStatus
     /// <summary>Its protocol versions.</summary>
     public ProtocolReport Protocol { get; init; }
 
-    /// <summary>The actor engine that it runs on: <c>embedded</c> or <c>akka</c>.</summary>
+    /// <summary>The actor engine that it runs on: <c>akka</c>, or <c>embedded</c> in the simulator.</summary>
     public required string Engine { get; init; }
 
     /// <summary>When the node started, in Unix milliseconds.</summary>
