@@ -41,20 +41,19 @@ public sealed class BackupWalkTests : IEntryVisitor, IDisposable
     }
 
     [Theory]
-    [InlineData(1_500, 4, KeyType.Chunks)]
-    [InlineData(7_999, 3, KeyType.None)]
-    [InlineData(7_999, 4, KeyType.Chunks)]
-    [InlineData(50_000, 3, KeyType.Chunks)]
-    public void A_string_keeps_its_base_and_is_plain_if_the_format_has_no_chunks(int at, int format, KeyType form)
+    [InlineData(1_500)]
+    [InlineData(7_999)]
+    [InlineData(50_000)]
+    public void A_chunked_string_keeps_its_base(int at)
     {
         _source.Send("SET k base\n");
         _source.Replica.Writes.Set(new StorageKey(0, "k"u8, KeyType.Chunks, [0, 0, 0, 2]).ToArray(), "chunk"u8);
         _source.Send($"SETRANGE k {at} x\nPEXPIRE k 100\n");
 
-        for (var walk = new BackupWalk(_source.Replica.Data, this, format); !walk.IsOver;)
+        for (var walk = new BackupWalk(_source.Replica.Data, this); !walk.IsOver;)
             walk.Step();
 
-        _types.ShouldBe([form]);
+        _types.ShouldBe([KeyType.Chunks]);
         _target.Resp("GET", "k").ShouldBe(_source.Resp("GET", "k"));
         _target.Send("GETRANGE k 0 3\nPTTL k\n").ShouldBe("base\n100\n");
     }

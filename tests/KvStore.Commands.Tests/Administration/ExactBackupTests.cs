@@ -151,10 +151,10 @@ public sealed class ExactBackupTests : IDisposable
     }
 
     [Theory]
-    [InlineData("MULTI\nSET a 1\nKVDATA EXPORT 0 EXACT 4\nSET b 1\nEXEC", "cannot be read in a transaction")]
-    [InlineData("KVDATA EXPORT 0 EXACT 3", "needs format 4")]
-    [InlineData("KVDATA EXPORT x EXACT 4", "not an integer")]
-    [InlineData("KVDATA EXPORT 12 EXACT 4", "no longer has")]
+    [InlineData("MULTI\nSET a 1\nKVDATA EXPORT 0 EXACT 10\nSET b 1\nEXEC", "cannot be read in a transaction")]
+    [InlineData("KVDATA EXPORT 0 EXACT 9", "needs format 10")]
+    [InlineData("KVDATA EXPORT x EXACT 10", "not an integer")]
+    [InlineData("KVDATA EXPORT 12 EXACT 10", "no longer has")]
     public void A_wrong_request_is_refused(string lines, string error) =>
         _store.Send(lines + "\n").ShouldContain(error);
 

@@ -74,16 +74,5 @@ public sealed class BloomStorageTests : BloomSpec
     public void A_malformed_entry_of_a_backup_is_refused() =>
         Ask($"KVDATA IMPORT {HeaderName} x 0").ShouldEndWith("malformed");
 
-    [Theory]
-    [InlineData("FORMAT")]
-    [InlineData("EXACT")]
-    public void Only_backup_format_8_has_filters(string kind)
-    {
-        Ask("BF.ADD k a");
-
-        Ask($"KVDATA EXPORT 0 {kind} 4").ShouldContain("needs backup format 8");
-        Ask($"KVDATA EXPORT 0 {kind} 8").ShouldContain(HeaderName, Case.Sensitive);
-    }
-
     private string Dump() => Store.Resp("DUMP", "k").Split("\r\n", 2)[1][..^2];
 }

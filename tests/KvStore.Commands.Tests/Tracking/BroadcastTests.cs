@@ -39,7 +39,7 @@ public sealed class BroadcastTests : TrackingFixture
         Pushes().ShouldBeEmpty();
         Pushes(other).ShouldBe(Invalidate("k"));
         Send("FLUSHDB");
-        Pushes().ShouldBe(Invalidate("k"));
+        Pushes().ShouldBe(InvalidateAll);
     }
 
     [Fact]

@@ -12,7 +12,6 @@ public sealed class InvalidationTests : TrackingFixture
     [InlineData("SET j 1", "MGET j k", "SET k 2")]
     [InlineData("SET k 1", "EXISTS k", "DEL k")]
     [InlineData("SET k 1", "STRLEN k", "RENAME k j")]
-    [InlineData("SET k 1", "GET k", "FLUSHDB")]
     [InlineData("SET k 1", "TTL k", "EXPIRE k 100")]
     [InlineData("SET k 1 EX 50", "TTL k", "PERSIST k")]
     [InlineData("SET k 1 EX 50", "TTL k", "GETEX k EX 100")]
@@ -65,6 +64,17 @@ public sealed class InvalidationTests : TrackingFixture
         Send("GET k").ShouldBe("_\r\n");
         Write("SET k 2");
         Pushes().ShouldBe(Invalidate("k"));
+    }
+
+    [Theory]
+    [InlineData("FLUSHALL")]
+    [InlineData("FLUSHDB")]
+    public void A_flush_by_another_client_invalidates_everything(string flush)
+    {
+        Write("SET k 1");
+        Send("CLIENT TRACKING ON", "GET k");
+        Write(flush);
+        Pushes().ShouldBe(InvalidateAll);
     }
 
     [Fact]

@@ -223,7 +223,7 @@ public sealed class TransactionTests
         store.Replica.Outbox.Clear();
         store.Send("MULTI\nSET a 1\nFLUSHDB\nSET b 2\nEXEC\nKEYS *\n").ShouldEndWith("OK\nOK\nOK\n\nb\n\n");
         store.Replica.Flush();
-        Published(store).ShouldBe([(101, 103)]);
+        Published(store).ShouldBe([(101, 3)]);
     }
 
     private static List<(long First, int Count)> Published(TestStore store) =>

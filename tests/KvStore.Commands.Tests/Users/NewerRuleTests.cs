@@ -1,10 +1,3 @@
-using System.Text;
-using KvStore.Commands.Sessions;
-using KvStore.Commands.Tests.Routing;
-using KvStore.Commands.Users;
-using KvStore.Core.Replication.Context;
-using KvStore.Core.Replication.Messages;
-
 namespace KvStore.Commands.Tests.Users;
 
 /// <summary>A rule that a node does not know never widens a user's rights.</summary>
@@ -39,20 +32,6 @@ public sealed class NewerRuleTests : IDisposable
         _store.Send("ACL SETUSER u on\n").ShouldContain("does not know");
         _store.Send("ACL LIST\n").ShouldContain(rule);
         _store.Send("ACL SETUSER u reset on nopass\nAUTH u any\n").ShouldBe("OK\nOK\n");
-    }
-
-    // That release allows nothing to a user with the rule resetdbs or db=.
-    [Theory]
-    [InlineData("-select +select|1", true)]
-    [InlineData("-select", false)]
-    public void A_confined_user_is_forwarded_in_a_form_that_release_0_5_refuses(string rules, bool isRefused)
-    {
-        var user = new User("u", RuleBuilder.Read(StoreCommands.Table, $"on ~* +@all {rules}", []));
-
-        var forwarded = Encoding.Latin1.GetString(user.Forwarded.Permissions);
-
-        forwarded.Contains("resetdbs", StringComparison.Ordinal).ShouldBe(isRefused);
-        $"{RuleBuilder.Read(StoreCommands.Table, forwarded, [])}".ShouldBe($"{user.Rules}");
     }
 
     public void Dispose() => _store.Dispose();
