@@ -2,7 +2,7 @@ using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Simulator.Cluster;
 
-/// <summary>The build on one machine. In an upgrade both are this code, and the new one offers one more protocol.</summary>
+/// <summary>The build on one machine. Both are this code, but the new one offers one more protocol.</summary>
 internal sealed class InstalledBuild
 {
     public const byte Old = ProtocolVersion.Oldest;

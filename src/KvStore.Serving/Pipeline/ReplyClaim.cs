@@ -14,7 +14,7 @@ namespace KvStore.Serving.Pipeline;
 /// </summary>
 public sealed class ReplyClaim(MemoryBudget budget, CommandBatch batch, ClientSession session) : IReplyClaim
 {
-    /// <summary>Above the longest value that fits into a frame, with its header. Shorter ones are never refused.</summary>
+    /// <summary>Above the longest value in one frame, with its header. Shorter ones are never refused.</summary>
     private const int LargeValueBytes = (8 * 1024 * 1024) + 1024;
 
     /// <summary>In its buffer, its frame and the link's segments, and again where those are joined.</summary>

@@ -5,8 +5,8 @@ namespace KvStore.Core.Replication.Upgrading;
 /// cluster does not, the node reports no active version, so older nodes have none to follow.
 /// </summary>
 /// <remarks>
-/// Invariants: a node that is refused has not written to the folder of an earlier release. A node whose cluster is
-/// known to be new enough never stops for an older one.
+/// Invariants: the folder of an earlier release is not written to beside an old member. Older nodes follow only a
+/// majority of the voters, and that majority never stops for one of them.
 /// </remarks>
 internal sealed class OldClusterCheck(ReplicaContext context, Peers peers, NodeDirectory directory)
 {
@@ -22,6 +22,15 @@ internal sealed class OldClusterCheck(ReplicaContext context, Peers peers, NodeD
         CheckAll();
         IsWaiting &= !peers.IsSelfUp || AwaitsStatuses() || directory.AwaitsHeartbeats;
         return !IsWaiting;
+    }
+
+    /// <summary>Whether a cluster of an earlier release now has a majority that runs this build.</summary>
+    public bool MayConfirm()
+    {
+        if (!context.Stage.IsServing || !Stored.IsUnconfirmed)
+            return false;
+        CheckAll();
+        return peers.Health.AreMajority(peers.Serving().Select(static peer => peer.Replica));
     }
 
     /// <summary>Checks the last report of each node.</summary>

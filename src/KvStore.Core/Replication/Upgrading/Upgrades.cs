@@ -121,12 +121,8 @@ public sealed class Upgrades
     /// <summary>Takes the next step towards a newer version, if all nodes are ready for it.</summary>
     internal void Raise()
     {
-        // It has met no older node, so a folder of an earlier release goes straight to the oldest version.
-        if (_context.Stage.IsServing && _stored.IsUnconfirmed)
-        {
-            _oldCluster.CheckAll();
+        if (_oldCluster.MayConfirm())
             _stored.Activate(Cluster, ProtocolVersion.Oldest);
-        }
         if (_stored.Written.ActiveIn(Cluster) >= Offered || Common() is not var (offered, required))
             return;
         _stored.Activate(Cluster, required);

@@ -87,7 +87,7 @@ public sealed class VoterFloorTests
     {
         using var stage = ConsensusStage.WithTerm(1);
         var items = stage.Cluster.Written(stage.N1)
-            .Where(static item => item is not RegistryItem(var state) || ReplicaRegistry.Decode(state).Floor == default);
+            .Where(static i => i is not RegistryItem(var state) || ReplicaRegistry.Decode(state).Floor == default);
         stage.Cluster.RestoreCopy(stage.N1.Incarnation, [.. items]);
         stage.Cluster.Told = static settings => settings with { SeededVoters = 3 };
 

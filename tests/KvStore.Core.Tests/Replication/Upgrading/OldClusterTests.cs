@@ -89,6 +89,21 @@ public sealed class OldClusterTests : IDisposable
     }
 
     [Fact]
+    public void A_minority_that_has_started_alone_on_old_folders_yields_to_the_old_nodes()
+    {
+        var (node, cluster) = ReplayOldFolder(voters: 3);
+        node.Persistence.IsRecovering = false;
+        _net.Join(node);
+        _net.Run(SettleMs);
+        node.Ready.ShouldBeTrue();
+        node.MemberUp(OldMember);
+
+        Should.Throw<OutdatedBuildException>(() => node.Receive(OldStatus(cluster, isReady: true)));
+
+        node.Upgrades.Item!.Active.ShouldBe(Old);
+    }
+
+    [Fact]
     public void An_old_node_does_not_stop_a_cluster_that_has_upgraded()
     {
         var node = _net.Start();
@@ -106,12 +121,13 @@ public sealed class OldClusterTests : IDisposable
             Complete = true, Generation = cluster, Protocol = new(cluster, Old, Old, Old, ProtocolVersion.Oldest),
         };
 
-    private (Replica Node, ulong Cluster) ReplayOldFolder()
+    private (Replica Node, ulong Cluster) ReplayOldFolder(int voters = 1)
     {
-        var first = _net.Start();
+        var first = Enumerable.Range(0, voters).Select(_ => _net.Start()).ToList()[0];
         _net.Run(SettleMs);
         _net.Turn(first, static r => ReplicaCluster.Set(r, "key", "value"));
-        _net.Kill(first);
+        foreach (var replica in _net.Replicas)
+            _net.Kill(replica);
         var (node, cluster) = (_net.StartUnseen("n1", first.Persistence.Folder), first.Upgrades.Own.Cluster);
         node.Persistence.IsRecovering = true;
         foreach (var item in _net.Written(first))
