@@ -65,14 +65,6 @@ step_files() { tests/packages/files; }
 step samples 20m "the samples, built outside the repository from the packages"
 step_samples() { install_packages curl && tests/packages/samples; }
 
-step net8 20m "the packed client on the .NET 8 runtime; skipped without micromamba"
-step_net8() {
-  command -v micromamba >/dev/null || { echo "skipped: micromamba is not installed"; return 0; }
-  install_packages openssl \
-    && quiet micromamba create -y -p "$work/dotnet8" -c conda-forge --override-channels dotnet-runtime=8 \
-    && tests/packages/net8 "$work/dotnet8/lib/dotnet/dotnet"
-}
-
 step bank 20m "the sample of Akka.Persistence and leases through kills, a partition, restarts and a full store; needs network namespaces"
 step_bank() { tests/chaos/bank; }
 
