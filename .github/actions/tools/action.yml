@@ -5,9 +5,9 @@ runs:
   steps:
     - run: .ci/prepare
       shell: bash
-    - uses: actions/setup-dotnet@v5
+    - uses: actions/setup-dotnet@v6
       with:
         dotnet-version: 11.0.x
-    - uses: mamba-org/setup-micromamba@v2
+    - uses: mamba-org/setup-micromamba@v3
       with:
         init-shell: none
