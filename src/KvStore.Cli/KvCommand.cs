@@ -53,7 +53,6 @@ internal static class KvCommand
     {
         try
         {
-            line = await LoneLoginWord.ResolveAsync(line, terminal);
             if (line.Cluster is not null)
                 return await new ClusterCommand(line, terminal).RunAsync();
             if (line.Data is not null)

@@ -1,7 +1,5 @@
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Errors;
-using KvStore.Cli.Printing;
-using KvStore.Cli.Sessions;
 using KvStore.Cli.Tests.Import;
 using KvStore.Migration.Connections;
 using KvStore.Migration.Errors;
@@ -105,39 +103,17 @@ public sealed class PasswordTests : IDisposable
             .Message.ShouldContain("-u URL");
 
     [Theory]
-    [InlineData("+OK\r\n", "default", "word")]
-    [InlineData("-WRONGPASS invalid username-password pair\r\n", "word", "variable")]
-    [InlineData("-ERR AUTH <password> called without any password configured\r\n", "word", "variable")]
-    public async Task Beside_the_variable_a_lone_word_is_the_password_if_the_server_accepts_it(
-        string reply, string user, string password)
+    [InlineData("word@", "default", "word")]
+    [InlineData("word@", "ann", "word")]
+    [InlineData("word@", "word", "word")]
+    [InlineData("", "ann", "variable")]
+    public void A_lone_word_in_a_URL_is_the_password_even_beside_the_variable(string login, string user, string used)
     {
-        List<string> sent = [];
-        _server.Intercept = words =>
-        {
-            sent.Add(string.Join(' ', words));
-            return words[0] == "AUTH" ? reply : null;
-        };
-        using var error = new MemoryStream();
+        var line = new TargetOptions { Url = $"redis://{login}{Address}" }
+            .ApplyTo(new CommandLine { Access = new AccessOptions { User = user, Password = "variable" } });
 
-        var line = await LoneLoginWord.ResolveAsync(LoneWord("default"), new Terminal(Stream.Null, Stream.Null, error));
-
-        (line.Endpoint!.Access.User, line.Endpoint.Access.Password).ShouldBe((user, password));
-        sent.Where(static request => request.Contains("word", StringComparison.Ordinal)).ShouldBe(["AUTH word"]);
-        (error.Length > 0).ShouldBe(user == "word");
+        (line.Access.User, line.Access.Password).ShouldBe((user, used));
     }
-
-    [Theory]
-    [InlineData("ann", "word")]
-    [InlineData("word", "variable")]
-    public void Beside_another_user_a_lone_word_is_the_password(string user, string password)
-    {
-        var line = LoneWord(user);
-
-        (line.Access.User, line.Access.Password, line.UserMayBePassword).ShouldBe((user, password, false));
-    }
-
-    private CommandLine LoneWord(string user) => new TargetOptions { Url = $"redis://word@{Address}" }
-        .ApplyTo(new CommandLine { Access = new AccessOptions { User = user, Password = "variable" } });
 
     private async Task ShouldKeepSecretAsync(string[] words)
     {

@@ -32,9 +32,6 @@ internal sealed record CommandLine : ConnectOptions
     /// <summary>What to do with the data, instead of a command; null for one.</summary>
     public DataArguments? Data { get; private init; }
 
-    /// <summary>Whether the user is a URL's only word before the "@", which redis-cli takes for a password.</summary>
-    public bool UserMayBePassword { get; init; }
-
     /// <summary>Whether <c>--password-file</c> was given.</summary>
     public bool HasPasswordFile { get; private init; }
 

@@ -47,7 +47,9 @@ internal sealed record TargetOptions
         line = line with { Database = Database };
         if (hasAddress)
             return line.At(Address());
-        return Url is null ? line : WithUrl(line, SourceUrl.Parse(Url, line.Access.Password));
+        // As in redis-cli, the word in redis://WORD@host is a password that overrides REDISCLI_AUTH.
+        var filePassword = line.HasPasswordFile ? line.Access.Password : null;
+        return Url is null ? line : WithUrl(line, SourceUrl.Parse(Url, filePassword));
     }
 
     private Endpoint Address()
@@ -66,18 +68,14 @@ internal sealed record TargetOptions
     private static CommandLine WithUrl(CommandLine line, SourceUrl url)
     {
         var (named, given) = (url.Endpoint.Access, line.Access);
-        var isInDoubt = url.HasLoneUser && !line.HasPasswordFile && named.User != given.User;
-        // Beside --user, the word can only be the password.
-        if (isInDoubt && given.User != "default")
-            (named, isInDoubt) = (named with { User = given.User, Password = named.User }, false);
         return line with
         {
-            UserMayBePassword = isInDoubt,
             Endpoint = url.Endpoint,
             Database = line.Database ?? (url.Database is 0 ? null : url.Database),
             Access = named with
             {
                 User = named.User == "default" ? given.User : named.User,
+                Password = named.Password ?? (given.Password is "" ? null : given.Password),
                 Tls = named.Tls || given.Tls,
                 IsInsecure = named.IsInsecure || given.IsInsecure,
                 Authorities = named.Authorities ?? given.Authorities,

@@ -25,9 +25,6 @@ internal sealed partial record SourceUrl(Endpoint Endpoint, int? Database)
     private const string Malformed = "the server's URL is not redis://[user[:password]@]host[:port][/db], "
         + "or rediss:// with the same and ?cacert=FILE&cert=FILE&key=FILE&insecure";
 
-    /// <summary>Whether a single word before the "@" is the user, because the password came from elsewhere.</summary>
-    public bool HasLoneUser { get; private init; }
-
     // The login extends to the last "@" that a host follows, so a password need not escape anything but "%".
     [GeneratedRegex(
         """
@@ -66,10 +63,7 @@ internal sealed partial record SourceUrl(Endpoint Endpoint, int? Database)
             Key = Text("key"),
             IsInsecure = Text("insecure") is not null,
         };
-        return new(new Endpoint(Text("host")!, port) { Access = access }, Number("db"))
-        {
-            HasLoneUser = !string.IsNullOrEmpty(user) && Text("password") is null,
-        };
+        return new(new Endpoint(Text("host")!, port) { Access = access }, Number("db"));
 
         string? Text(string name) =>
             match.Groups[name].Success ? Uri.UnescapeDataString(match.Groups[name].Value) : null;
