@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
@@ -29,6 +31,29 @@ public sealed class KvConnectionTests
         await patience.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => slow);
         ((string?)await connection.GetAsync("next")).ShouldBe("next");
+    }
+
+    [Fact]
+    public async Task An_IPv4_address_is_reported_as_one()
+    {
+        using var node = new FakeNode(static _ => "");
+        await using var connection = await KvConnection.OpenAsync(node.Endpoint with { Host = "localhost" });
+        connection.Address.ShouldBe($"127.0.0.1:{node.Endpoint.Port}");
+    }
+
+    [IPv6Fact]
+    public async Task The_next_address_of_a_host_is_tried_after_a_refusal()
+    {
+        // Bound, but not listening.
+        using var refusing = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        refusing.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        var port = ((IPEndPoint)refusing.LocalEndPoint!).Port;
+        using var listener = new TcpListener(IPAddress.IPv6Loopback, port);
+        listener.Start();
+
+        using var connection = await KvConnection.OpenAsync(new("localhost", port));
+
+        connection.Address.ShouldBe($"[::1]:{port}");
     }
 
     [Fact]

@@ -25,7 +25,7 @@ internal static class Dialer
             if (endpoint.SocketPath is { } path)
                 return (await OpenUnixSocketAsync(path, either.Token).ConfigureAwait(false), path);
             var socket = await ConnectAsync(endpoint, either.Token).ConfigureAwait(false);
-            var address = socket.RemoteEndPoint?.ToString() ?? "";
+            var address = AddressOf((IPEndPoint)socket.RemoteEndPoint!);
             var stream = new NetworkStream(socket, ownsSocket: true);
             return !options.UseTls
                 ? (stream, address)
@@ -78,29 +78,30 @@ internal static class Dialer
         var addresses = endpoint.Host == "localhost"
             ? [IPAddress.Loopback, IPAddress.IPv6Loopback]
             : await Dns.GetHostAddressesAsync(endpoint.Host, cancellation).ConfigureAwait(false);
-        SocketException? first = null;
-        foreach (var address in addresses.OrderBy(static a => a.AddressFamily == AddressFamily.InterNetworkV6))
+        IPAddress[] ordered = [.. addresses.OrderBy(static a => a.AddressFamily == AddressFamily.InterNetworkV6)];
+        if (ordered.Length == 0)
+            throw new SocketException((int)SocketError.NoData);
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        try
         {
-            var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-            try
-            {
-                _ = KeepAliveProbes.Enable(socket, KeepAliveSeconds, KeepAliveSeconds);
-                await socket.ConnectAsync(address, endpoint.Port, cancellation).ConfigureAwait(false);
-                return socket;
-            }
-            catch (SocketException error)
-            {
-                socket.Dispose();
-                first ??= error;
-            }
-            catch
-            {
-                socket.Dispose();
-                throw;
-            }
+            await socket.ConnectAsync(ordered, endpoint.Port, cancellation).ConfigureAwait(false);
+            _ = KeepAliveProbes.Enable(socket, KeepAliveSeconds, KeepAliveSeconds);
+            return socket;
         }
-        throw first ?? new SocketException((int)SocketError.NoData);
+        catch (Exception error)
+        {
+            socket.Dispose();
+            // The error is that of the last address, and a container often lacks the IPv6 loopback.
+            if (endpoint.Host == "localhost" && error is SocketException
+                { SocketErrorCode: SocketError.AddressNotAvailable or SocketError.NetworkUnreachable })
+                throw new SocketException((int)SocketError.ConnectionRefused);
+            throw;
+        }
     }
+
+    // A socket for both families reports an IPv4 address as IPv6.
+    private static string AddressOf(IPEndPoint remote) =>
+        remote.Address.IsIPv4MappedToIPv6 ? $"{remote.Address.MapToIPv4()}:{remote.Port}" : $"{remote}";
 
     private static async Task<Stream> SecureAsync(
         Stream stream, KvEndpoint endpoint, KvClientOptions options, CancellationToken cancellation)
