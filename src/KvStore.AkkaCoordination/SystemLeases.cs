@@ -3,7 +3,6 @@ using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.DependencyInjection;
-using Akka.Event;
 using KvStore.Client;
 
 namespace KvStore.AkkaCoordination;
@@ -42,11 +41,7 @@ internal sealed class SystemLeases
         lock (_gate)
         {
             if (!_clients.TryGetValue(connectionString, out var client))
-            {
-                var log = Logging.GetLogger(_system, typeof(KvStoreLease));
-                var options = KvClientOptions.Parse(connectionString, warning => log.Warning("{0}", warning));
-                _clients[connectionString] = client = new KvClient(options);
-            }
+                _clients[connectionString] = client = new KvClient(connectionString);
             return client;
         }
     }

@@ -12,7 +12,7 @@ internal sealed class NodeDiscovery(KvClient seed, KeyRouter router)
     /// <summary>Outdated routes cost only a hop, because nodes forward.</summary>
     internal static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
-    /// <summary>After a refusal, as from an older release or for a user without the permission.</summary>
+    /// <summary>After a refusal, as from Redis or for a user without the permission.</summary>
     private static readonly TimeSpan RefusedInterval = TimeSpan.FromMinutes(1);
 
     private readonly KvClientOptions _options = seed.Options;

@@ -84,12 +84,12 @@ public sealed class CacheTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_renewal_uses_compare_and_set_when_PEXPIRE_is_not_permitted()
+    public async Task A_read_that_may_not_renew_its_entry_throws_and_writes_nothing()
     {
         await SetAsync(sliding: 600, absolute: null);
         (_leftMs, _refusal) = (1, "-NOPERM this user has no permissions to run the 'pexpire' command\r\n");
-        (await Cache.GetStringAsync("key")).ShouldBe("content");
-        _node.Received[^1].ShouldBe($"SET cache:key {_value} PX 660000 IFVERSION 7");
+        (await Should.ThrowAsync<KvErrorException>(() => Cache.GetStringAsync("key"))).Code.ShouldBe("NOPERM");
+        _node.Received[^1].ShouldBe("PEXPIRE cache:key 660000 GT");
     }
 
     [Fact]
@@ -127,7 +127,6 @@ public sealed class CacheTests : IAsyncLifetime
             "PEXPIRE" when _refusal is not null => _refusal,
             "SET" => "+OK\r\n",
             "GET" => $"${_value.Length}\r\n{_value}\r\n",
-            "GETV" => $"*2\r\n${_value.Length}\r\n{_value}\r\n:7\r\n",
             "PTTL" => $":{_leftMs}\r\n",
             _ => ":1\r\n",
         };

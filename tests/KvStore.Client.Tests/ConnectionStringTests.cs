@@ -12,12 +12,11 @@ public sealed class ConnectionStringTests
     [Theory]
     [InlineData("n1:7000, n2 ,[::1]:7001,::2", "n1:7000 n2:6100 [::1]:7001 [::2]:6100|||False|0")]
     [InlineData("redis:6379,/run/kv.sock,my_host", "redis:6379 /run/kv.sock:6100 my_host:6100|||False|0")]
-    [InlineData("n1,abortConnect=false,unknown=1,n2", "n1:6100 n2:6100|||False|0")]
+    [InlineData("n1,abortConnect=false,db=,n2", "n1:6100 n2:6100|||False|0")]
     [InlineData("n1:6100,password=s3cret,ssl=true", "n1:6100||s3cret|True|0")]
     [InlineData("n1,password=redis://a@b==", "n1:6100||redis://a@b==|False|0")]
     [InlineData("password=p,n1:7000", "n1:7000||p|False|0")]
     [InlineData("n1,password=p,n2:7000", "n1:6100 n2:7000||p|False|0")]
-    [InlineData("n1,ssl=true,connectTimeout=soon", "n1:6100|||True|0")]
     [InlineData("redis://n1", "n1:6379|||False|0")]
     [InlineData(" REDISS://:p@n1:6100/ ", "n1:6100||p|True|0")]
     [InlineData("redis://a%3An:p%2C%40+%C3%A9@[::1]/15", "[::1]:6379|a:n|p,@+é|False|15")]
@@ -39,17 +38,14 @@ public sealed class ConnectionStringTests
     [InlineData("defaultDatabase=1024")]
     [InlineData("n9:61OO")]
     [InlineData("a b=c")]
-    public void One_mistake_leaves_every_other_endpoint_and_option(string mistake)
+    public void One_mistake_anywhere_is_refused(string mistake)
     {
         string[] parts = ["n1:1", "consistency=linearizable", "user=ann", "password=p", "defaultDatabase=2", "n2:2"];
-        for (var at = 1; at <= parts.Length; at++)
+        for (var at = 0; at <= parts.Length; at++)
         {
             var text = string.Join(',', [.. parts[..at], mistake, .. parts[at..]]);
 
-            var o = KvClientOptions.Parse(text, static _ => { });
-
-            $"{string.Join(' ', o.Endpoints)} {o.Consistency} {o.Database} {o.User} {o.Password}"
-                .ShouldBe("n1:1 n2:2 Linearizable 2 ann p", text);
+            Should.Throw<FormatException>(() => KvClientOptions.Parse(text), text);
         }
     }
 
@@ -98,42 +94,13 @@ public sealed class ConnectionStringTests
     [InlineData("n1,password=s3cret,ssl", "needs a port")]
     [InlineData("n1,password=s3cret,syncTimeout=5;ssl=true", "syncTimeout must be")]
     [InlineData("n1,pwd=s3cret", "unknown")]
-    [InlineData("n1,ssl=true;password=a,s3cret", "ssl must be")]
+    [InlineData("n1,ssl=true;password=a,s3cret", "follows the password")]
     [InlineData("n1,password:a,s3cret", "endpoint 2")]
-    public void A_mistake_that_may_concern_TLS_or_the_login_warns_and_sends_no_password(string text, string reason)
-    {
-        var warnings = new List<string>();
-
-        var options = KvClientOptions.Parse(text, warnings.Add);
-
-        (options.Endpoints.Single().Host, options.Password).ShouldBe(("n1", null));
-        string.Join('\n', warnings).ShouldContain(reason);
-        string.Join('\n', warnings).ShouldNotContain(Secret);
-    }
-
-    [Theory]
-    [InlineData("n1,abortConnect=false,ssl=true,db=")]
     [InlineData("n1,password=a,s3cret", "needs a port")]
     [InlineData("n1,password=a,s3cret=b", "option 2 is unknown")]
-    [InlineData("n1,password=s3cret,ssl=true,useSsl=true", "option 3 is unknown")]
-    [InlineData("n1,n2:61OO,n3,n4:,database=2,db=x", "endpoint 2", "endpoint 4", "db must be", "'database'")]
+    [InlineData("n1,n2:61OO,n3,db=x", "endpoint 2")]
     [InlineData("redis://n1?consistancy=all", "'consistancy' is unknown")]
     [InlineData("redis://n1?db=x&db=1", "db must be")]
-    public void Each_ignored_part_has_a_warning(string text, params string[] reasons)
-    {
-        var warnings = new List<string>();
-
-        KvClientOptions.Parse(text, warnings.Add);
-
-        warnings.Count.ShouldBe(reasons.Length);
-        foreach (var (warning, reason) in warnings.Zip(reasons))
-        {
-            warning.ShouldContain(reason);
-            warning.ShouldNotContain(Secret);
-        }
-    }
-
-    [Theory]
     [InlineData("password=s3cret", "no endpoint")]
     [InlineData("n1:6100;password=s3cret", "commas")]
     [InlineData("ann:s3cret@n1:6100", "endpoint 1")]
@@ -169,7 +136,7 @@ public sealed class ConnectionStringTests
             try
             {
                 // In a list, ",host:80" is an endpoint wherever it stands.
-                var options = KvClientOptions.Parse(text, warning => warning.ShouldNotContain(Secret));
+                var options = KvClientOptions.Parse(text);
                 options.Endpoints.Where(endpoint => endpoint.Port != 80 || before.Contains('/'))
                     .ShouldHaveSingleItem(text).Host.ShouldBe("n1", text);
             }

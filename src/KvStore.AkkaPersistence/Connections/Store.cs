@@ -33,7 +33,7 @@ internal sealed class Store : IDisposable
         _timeout = config.GetTimeSpan("circuit-breaker.call-timeout") * ShareOfCallTimeout;
         Log = Logging.GetLogger(system, "KvStore.AkkaPersistence");
         if (config.GetString("connection-string") is { Length: > 0 } servers)
-            _ownClient = new KvClient(KvClientOptions.Parse(servers, warning => Log.Warning("{0}", warning)));
+            _ownClient = new KvClient(servers);
         var client = _ownClient ?? FindClient(system);
         var requirements = new StoreRequirements(Keys, Log);
         (_reads, _writes) = (new(client, requirements.PrepareAsync), new(client, requirements.PrepareAsync));

@@ -26,7 +26,7 @@ public enum KvConsistency
 
     /// <summary>
     /// Like <see cref="Leader"/>, but a node runs reads and plain writes itself while no leader answers. It is a node's
-    /// level unless its settings name another, and this overrides those. Nodes know the name since release 0.7.0.
+    /// level unless its settings name another, and this overrides those.
     /// </summary>
     Default,
 }

@@ -15,60 +15,32 @@ internal static class ConnectionString
     /// <summary>The port that other clients assume for the same URL.</summary>
     private const int UrlPort = 6379;
 
-    public static KvClientOptions Parse(string text, Action<string> warn)
+    public static KvClientOptions Parse(string text)
     {
-        var (options, mistakes) = (new KvClientOptions(), new Mistakes());
+        var options = new KvClientOptions();
         var (scheme, rest) = Cut(text.Trim(), "://");
-        var isLenient = false;
         if (rest is not null && scheme.All(char.IsAsciiLetter))
-            ParseUrl(options, new(mistakes), scheme, rest);
+            ParseUrl(options, new(), scheme, rest);
         else
-            isLenient = ParseList(options, mistakes, text);
-        if (!isLenient && mistakes.Refusal is { } refusal)
-            throw Malformed(refusal);
-        if (options.Endpoints.Count == 0)
-            throw Malformed($"it has no endpoint: {KvEndpoint.Advice}");
-        foreach (var reason in mistakes.Reasons)
-            warn($"a part of the connection string is ignored: {reason}");
-        if (mistakes.MayAskForTls && options is { UseTls: false, Password: not null })
-        {
-            (options.User, options.Password) = (null, null);
-            warn("the login is not sent, because an ignored part of the connection string may have asked for TLS");
-        }
-        return options;
+            ParseList(options, new(), text);
+        return options.Endpoints.Count > 0 ? options : throw Malformed($"it has no endpoint: {KvEndpoint.Advice}");
     }
 
-    private static FormatException Malformed(string reason) => new($"invalid connection string: {reason}");
+    /// <summary>The error for a malformed string. The reason must not quote a value.</summary>
+    public static FormatException Malformed(string reason) => new($"invalid connection string: {reason}");
 
-    // Returns whether the list begins with an endpoint. Release 0.4.0 connects then, whatever follows.
-    private static bool ParseList(KvClientOptions options, Mistakes mistakes, string text)
+    private static void ParseList(KvClientOptions options, NamedOptions named, string text)
     {
-        var parts = text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        var named = new NamedOptions(mistakes);
-        var endpoints = 0;
-        foreach (var part in parts)
+        foreach (var part in text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
         {
             if (Cut(part, "=") is (var name, { } value))
-            {
                 named.Add(name.Trim(), value.Trim());
-                continue;
-            }
-            endpoints++;
-            // Without a port, it may be the rest of the password.
-            if (KvEndpoint.TryParse(part, mistakes.FollowsSecret ? 0 : KvEndpoint.UsualPort) is { } endpoint)
-            {
-                options.Endpoints.Add(endpoint);
-                continue;
-            }
-            mistakes.Add(part, mistakes.FollowsSecret
-                ? $"endpoint {endpoints} follows the password, so it needs a port. "
-                    + "If the password has a comma, use a redis:// URL or KvClientOptions.Password"
-                : $"endpoint {endpoints} is malformed: {KvEndpoint.Advice}");
-            mistakes.NoteSecret(part);
+            else if (named.FollowsSecret)
+                AddEndpointAfterSecret(options, part);
+            else
+                AddEndpoint(options, part, KvEndpoint.UsualPort);
         }
         named.ApplyTo(options);
-        return parts is [var first, ..] && !first.Contains('/', StringComparison.Ordinal)
-            && KvEndpoint.TryParse(first, KvEndpoint.UsualPort) is not null;
     }
 
     private static void ParseUrl(KvClientOptions options, NamedOptions named, string scheme, string rest)
@@ -102,7 +74,7 @@ internal static class ConnectionString
     {
         var (hosts, database) = Cut(location, "/");
         foreach (var host in hosts.Split(','))
-            AddEndpoint(options, Uri.UnescapeDataString(host));
+            AddEndpoint(options, Uri.UnescapeDataString(host), UrlPort);
         if (!string.IsNullOrEmpty(database))
             named.Add("defaultDatabase", database);
     }
@@ -123,9 +95,15 @@ internal static class ConnectionString
             named.Add("password", Uri.UnescapeDataString(password));
     }
 
-    private static void AddEndpoint(KvClientOptions options, string text) =>
-        options.Endpoints.Add(KvEndpoint.TryParse(text, UrlPort)
+    private static void AddEndpoint(KvClientOptions options, string text, int defaultPort) =>
+        options.Endpoints.Add(KvEndpoint.TryParse(text, defaultPort)
             ?? throw Malformed($"endpoint {options.Endpoints.Count + 1} is malformed: {KvEndpoint.Advice}"));
+
+    // Without a port, it may be the rest of the password.
+    private static void AddEndpointAfterSecret(KvClientOptions options, string text) =>
+        options.Endpoints.Add(KvEndpoint.TryParse(text, defaultPort: 0) ?? throw Malformed(
+            $"endpoint {options.Endpoints.Count + 1} follows the password, so it needs a port. "
+            + "If the password has a comma, use a redis:// URL or KvClientOptions.Password"));
 
     private static (string Before, string? After) Cut(string text, string separator) =>
         text.Split(separator, 2) is [var before, var after] ? (before, after) : (text, null);

@@ -122,24 +122,14 @@ public sealed class KvClientOptions
 
     /// <summary>
     /// Reads a connection string: endpoints and options as in <c>n1:6100,n2:6100,password=secret,ssl=true</c>, or a URL
-    /// such as <c>rediss://user:secret@n1:6100/0</c>. A list that begins with an endpoint keeps its valid parts, and
-    /// each other part causes a warning on standard error.
+    /// such as <c>rediss://user:secret@n1:6100/0</c>.
     /// </summary>
-    /// <exception cref="FormatException">It is malformed. The message never quotes it.</exception>
-    public static KvClientOptions Parse(string endpoints) => Parse(endpoints, WarnOnStandardError);
-
-    /// <summary>Reads a connection string, and gives the warnings to the application's log.</summary>
-    /// <param name="endpoints">As for <see cref="Parse(string)"/>.</param>
-    /// <param name="warn">Called for each part that is ignored. A warning never quotes a value.</param>
-    /// <exception cref="FormatException">It is malformed. The message never quotes it.</exception>
-    public static KvClientOptions Parse(string endpoints, Action<string> warn)
+    /// <exception cref="FormatException">It is malformed, or has an unknown option. No value is quoted.</exception>
+    public static KvClientOptions Parse(string endpoints)
     {
         ArgumentNullException.ThrowIfNull(endpoints);
-        ArgumentNullException.ThrowIfNull(warn);
-        return ConnectionString.Parse(endpoints, warn);
+        return ConnectionString.Parse(endpoints);
     }
-
-    internal static void WarnOnStandardError(string warning) => Console.Error.WriteLine($"KvStore.Client: {warning}");
 
     /// <summary>A copy for exactly these nodes.</summary>
     internal KvClientOptions For(IReadOnlyList<AdvertisedNode> nodes)

@@ -2,8 +2,8 @@ using System.Globalization;
 
 namespace KvStore.Client;
 
-/// <summary>The <c>name=value</c> options of a connection string. Mistakes never quote a value.</summary>
-internal sealed class NamedOptions(Mistakes mistakes)
+/// <summary>The <c>name=value</c> options of a connection string. Errors never quote a value.</summary>
+internal sealed class NamedOptions
 {
     /// <summary>Options of StackExchange.Redis that have no counterpart here.</summary>
     private static readonly string[] Ignored =
@@ -16,21 +16,26 @@ internal sealed class NamedOptions(Mistakes mistakes)
         "version", "writeBuffer",
     ];
 
-    private readonly List<Option> _given = [];
-    private int _count;
+    private static readonly string[] SignsOfSecret = ["pass", "pwd", "://"];
 
-    /// <summary>Adds an option. Of several with one name, the last valid one counts.</summary>
+    private readonly List<Option> _given = [];
+
+    /// <summary>Whether a password has been read, even under a wrong name. What follows may be a part of it.</summary>
+    public bool FollowsSecret { get; private set; }
+
+    /// <summary>Adds an option. Of several with one name, the last counts.</summary>
     public void Add(string name, string value)
     {
-        _count++;
-        var mayQuote = !mistakes.FollowsSecret && name.All(char.IsAsciiLetter);
-        var option = new Option(name, value, mayQuote ? $"option '{name}'" : $"option {_count}");
         if (name.AsSpan().ContainsAny(":;@/ "))
-            mistakes.Add(option.Text, "separate endpoints and options with commas, as in 10.0.0.1:6100,ssl=true");
-        else
-            _given.Add(option);
+        {
+            throw ConnectionString.Malformed(
+                "separate endpoints and options with commas, as in 10.0.0.1:6100,ssl=true");
+        }
+        var mayQuote = !FollowsSecret && name.All(char.IsAsciiLetter);
+        _given.Add(new(name, value, mayQuote ? $"option '{name}'" : $"option {_given.Count + 1}"));
         // After a wrong separator, the password's name is in this value.
-        mistakes.NoteSecret(option.Text[..option.Text.LastIndexOf('=')]);
+        var names = $"{name}={value[..(value.LastIndexOf('=') + 1)]}";
+        FollowsSecret |= Array.Exists(SignsOfSecret, sign => names.Contains(sign, StringComparison.OrdinalIgnoreCase));
     }
 
     public void ApplyTo(KvClientOptions options)
@@ -47,14 +52,10 @@ internal sealed class NamedOptions(Mistakes mistakes)
         options.DiscoversNodes = TakeFlag("discoversNodes");
         options.PrefersLeader = TakeFlag("prefersLeader", otherwise: true);
         options.Consistency = TakeLevel("consistency");
-        foreach (var unknown in _given.Where(static option => !IsIgnored(option.Name)))
-        {
-            // A misspelled "ssl" would send the password in clear text. An @ suggests a URL that lacks its scheme.
-            var isRisky = mistakes.FollowsSecret || unknown.Value.Contains('@', StringComparison.Ordinal);
-            var advice = isRisky ? ", and put a password with a comma in a URL" : "";
-            mistakes.Add(unknown.Text, $"{unknown.Label} is unknown: check the spelling{advice}", isRisky);
-            mistakes.MayAskForTls |= Flag(unknown.Value) is true;
-        }
+        if (_given.Find(static option => !IsIgnored(option.Name)) is not { } unknown)
+            return;
+        var advice = FollowsSecret ? ", and put a password with a comma in a URL" : "";
+        throw ConnectionString.Malformed($"{unknown.Label} is unknown: check the spelling{advice}");
     }
 
     // StackExchange.Redis renames a command with $NAME=OTHER.
@@ -74,14 +75,14 @@ internal sealed class NamedOptions(Mistakes mistakes)
     private static KvConsistency? Level(string text) =>
         text.All(char.IsAsciiLetter) && Enum.TryParse(text, ignoreCase: true, out KvConsistency level) ? level : null;
 
-    // Returns the last valid value; empty if there is none.
+    // Returns the last value; empty if there is none.
     private string Take(string name, Predicate<string> isValid, string expected)
     {
         var all = _given.FindAll(option => option.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
         _given.RemoveAll(all.Contains);
-        foreach (var wrong in all.Where(option => !isValid(option.Value)))
-            mistakes.Add(wrong.Text, $"{name} must be {expected}", refuses: wrong == all[^1]);
-        return all.FindLast(option => isValid(option.Value))?.Value ?? "";
+        return all.TrueForAll(option => isValid(option.Value))
+            ? all.LastOrDefault()?.Value ?? ""
+            : throw ConnectionString.Malformed($"{name} must be {expected}");
     }
 
     private string? TakeText(string name) => Take(name, static _ => true, "text") is { Length: > 0 } text ? text : null;
@@ -107,8 +108,5 @@ internal sealed class NamedOptions(Mistakes mistakes)
     private KvConsistency? TakeLevel(string name) => Level(Take(
         name, static t => t.Length == 0 || Level(t) is not null, "default, one, leader, quorum, all or linearizable"));
 
-    private sealed record Option(string Name, string Value, string Label)
-    {
-        public string Text => $"{Name}={Value}";
-    }
+    private sealed record Option(string Name, string Value, string Label);
 }

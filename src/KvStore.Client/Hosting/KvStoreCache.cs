@@ -5,10 +5,7 @@ using Microsoft.Extensions.Caching.Distributed;
 namespace KvStore.Client;
 
 /// <summary>A distributed cache whose entries are strings of the store.</summary>
-/// <remarks>
-/// A read renews a sliding entry with PEXPIRE, which writes no value. If the user lacks a permission, the cache falls
-/// back to SET.
-/// </remarks>
+/// <remarks>A read renews a sliding entry with PEXPIRE, which writes no value.</remarks>
 [SuppressMessage("Usage", "VSTHRD002", Justification = "The interface blocks. Replies need no thread of the caller.")]
 internal sealed class KvStoreCache(KvClient client, string prefix) : IBufferDistributedCache
 {
@@ -71,8 +68,7 @@ internal sealed class KvStoreCache(KvClient client, string prefix) : IBufferDist
         var value = client.GetAsync(prefix + key, cancellation);
         var left = client.GetTimeToLiveAsync(prefix + key, cancellation);
         await Task.WhenAll(value, left).ConfigureAwait(false);
-        var found = await value.ConfigureAwait(false);
-        if (!CacheEntry.TryRead(found, out var entry))
+        if (!CacheEntry.TryRead(await value.ConfigureAwait(false), out var entry))
             return null;
         var now = client.Options.Time.GetUtcNow();
         // A renewal of the entry that this one replaced may have extended its time to live.
@@ -81,46 +77,16 @@ internal sealed class KvStoreCache(KvClient client, string prefix) : IBufferDist
         try
         {
             if (entry.IsToBeRenewed(await left.ConfigureAwait(false), now) && entry.TimeToLive(now) is { } time)
-                await RenewAsync(prefix + key, found, time, cancellation).ConfigureAwait(false);
+                await RenewAsync(prefix + key, time, cancellation).ConfigureAwait(false);
         }
-        catch (KvException)
+        catch (KvException error) when (error is not KvErrorException { Code: "NOPERM" })
         {
-            // The caller has asked for the entry, and it is there.
+            // The entry is there, and a later read renews it. Without the permission, none would.
         }
         return entry;
     }
 
-    // Safest first. With GT, an entry that has replaced this one since the read never expires earlier than it should.
-    private async Task RenewAsync(string key, KvValue value, TimeSpan time, CancellationToken cancellation)
-    {
-        try
-        {
-            await client.ExecuteAsync(["PEXPIRE", key, (long)time.TotalMilliseconds, "GT"], cancellation)
-                .ConfigureAwait(false);
-        }
-        catch (KvErrorException refusal) when (refusal.Code == "NOPERM")
-        {
-            try
-            {
-                await RenewByVersionAsync(key, cancellation).ConfigureAwait(false);
-            }
-            catch (KvErrorException second) when (
-                second.Code == "NOPERM" && client.Options.Consistency is KvConsistency.Quorum or KvConsistency.All)
-            {
-                // At these levels a released cache renews with no permission but SET.
-                await client.SetAsync(key, value, time, cancellation: cancellation).ConfigureAwait(false);
-            }
-        }
-    }
-
-    private async Task RenewByVersionAsync(string key, CancellationToken cancellation)
-    {
-        if (await client.GetVersionedAsync(key, cancellation).ConfigureAwait(false) is not { } current
-            || !CacheEntry.TryRead(current.Value, out var entry)
-            || entry.SlidingMs == 0)
-            return;
-        var timeMs = (long)entry.TimeToLive(client.Options.Time.GetUtcNow())!.Value.TotalMilliseconds;
-        KvValue[] renewal = ["SET", key, current.Value, "PX", timeMs, "IFVERSION", current.Version];
-        await client.ExecuteAsync(renewal, cancellation).ConfigureAwait(false);
-    }
+    // With GT, an entry that has replaced this one since the read never expires earlier than it should.
+    private Task<Reply> RenewAsync(string key, TimeSpan time, CancellationToken cancellation) =>
+        client.ExecuteAsync(["PEXPIRE", key, (long)time.TotalMilliseconds, "GT"], cancellation);
 }

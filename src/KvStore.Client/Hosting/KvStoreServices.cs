@@ -2,12 +2,11 @@ using KvStore.Client;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
-using Microsoft.Extensions.Logging;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
 /// <summary>Adds KvStore to the services of an application.</summary>
-public static partial class KvStoreServices
+public static class KvStoreServices
 {
     /// <summary>Adds one <see cref="KvClient"/> for the whole application.</summary>
     /// <param name="services">The services.</param>
@@ -65,25 +64,11 @@ public static partial class KvStoreServices
             name, provider => new KvStoreHealthCheck(provider.GetRequiredService<KvClient>()), failureStatus, tags));
     }
 
-    // A malformed string fails the registration, but there is no logger for its warnings before the client is created.
+    // A malformed string fails the registration, not the first use.
     private static Func<IServiceProvider, KvClient> ClientFactory(string endpoints, Action<KvClientOptions>? configure)
     {
-        var warnings = new List<string>();
-        var options = KvClientOptions.Parse(endpoints, warnings.Add);
+        var options = KvClientOptions.Parse(endpoints);
         configure?.Invoke(options);
-        return provider =>
-        {
-            foreach (var warning in warnings)
-            {
-                if (provider.GetService<ILoggerFactory>() is { } loggers)
-                    Warn(loggers.CreateLogger<KvClient>(), warning);
-                else
-                    KvClientOptions.WarnOnStandardError(warning);
-            }
-            return new KvClient(options);
-        };
+        return _ => new KvClient(options);
     }
-
-    [LoggerMessage(Level = LogLevel.Warning, Message = "{Warning}")]
-    private static partial void Warn(ILogger logger, string warning);
 }

@@ -55,15 +55,13 @@ public sealed class CacheRenewalTests(SharedCluster cluster)
     }
 
     [Theory]
-    [InlineData(KvConsistency.One, "+pexpire")]
-    [InlineData(KvConsistency.Linearizable, "+pexpire")]
-    [InlineData(KvConsistency.Quorum, "+pexpire")]
-    [InlineData(KvConsistency.Quorum, "")]
-    [InlineData(KvConsistency.All, "")]
-    public async Task A_user_without_GETV_and_EXISTS_sets_renews_and_removes(KvConsistency level, string more)
+    [InlineData(KvConsistency.One)]
+    [InlineData(KvConsistency.Linearizable)]
+    [InlineData(KvConsistency.Quorum)]
+    public async Task A_user_with_the_documented_commands_sets_renews_and_removes(KvConsistency level)
     {
         await using var admin = new KvClient(cluster.Endpoints[0]);
-        var rules = $"on >secret ~cache:* +ping +get +pttl +set +del +consistency {more}".TrimEnd().Split(' ');
+        var rules = "on >secret ~cache:* +ping +get +pttl +set +del +pexpire +consistency".Split(' ');
         await admin.ExecuteAsync(["ACL", "SETUSER", _key, .. rules.Select(static rule => (KvValue)rule)]);
         await using var reader = Application(
             0, options => (options.User, options.Password, options.Consistency) = (_key, "secret", level));
