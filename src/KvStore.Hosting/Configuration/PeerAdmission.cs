@@ -4,13 +4,12 @@ using KvStore.Engine;
 using KvStore.Engine.Seam;
 using KvStore.Hocon;
 using KvStore.Node;
-using KvStore.Node.Disk;
 
 namespace KvStore.Hosting.Configuration;
 
 /// <summary>
 /// Protects a peer port that has neither a secret nor certificates. A lone node requires its clients' password there.
-/// A node that may have peers cannot, because those of release 0.4.0 cannot prove it, so it reports the open port.
+/// A node that may have peers cannot, because their passwords may differ, so it reports the open port.
 /// </summary>
 /// <param name="HasCertificates">Whether TLS authenticates peers.</param>
 /// <param name="MayRequirePassword">False if the settings prepare for peers, or the transport cannot ask.</param>
@@ -18,10 +17,7 @@ internal sealed record PeerAdmission(bool HasCertificates, bool MayRequirePasswo
 {
     private const string Tcp = "akka.remote.dot-netty.tcp";
 
-    /// <summary>An empty file: every start on this folder has required the password, so all members prove it.</summary>
-    private const string Marker = "peers-need-password";
-
-    /// <summary>Release 0.4.0 could not start with Redis's configuration, so such a start makes no exception.</summary>
+    /// <summary>With Redis's configuration, a lone node without a password admits no peer.</summary>
     private bool IsRedis { get; init; }
 
     /// <summary>Reads the user's settings, without any defaults.</summary>
@@ -45,17 +41,13 @@ internal sealed record PeerAdmission(bool HasCertificates, bool MayRequirePasswo
     /// <summary>Returns the engine's configuration, and whether any process can then join.</summary>
     /// <param name="config">The node's complete configuration.</param>
     /// <param name="hasGateway">False if the gateway opens no port.</param>
-    /// <param name="disk">The data folder, before this start gives it an identity; null without one.</param>
-    public (Config Config, bool IsOpen) Apply(Config config, bool hasGateway, FileDisk? disk)
+    public (Config Config, bool IsOpen) Apply(Config config, bool hasGateway)
     {
         var isProtected = HasCertificates || config.GetString($"{Tcp}.secret", "") is { Length: > 0 };
         var password = ClientAccess.ReadPassword(config);
         if (password.Length == 0 && MayRequirePassword && (IsRedis || !hasGateway))
             password = RandomNumberGenerator.GetHexString(64);
         var isRequired = MayRequirePassword && !isProtected && password.Length > 0;
-        // Earlier members find a restarted node again only at a fixed port.
-        if (config.ReadNumber($"{Tcp}.port") != 0)
-            isRequired = (disk is not null && UpdateMarker(disk.Folder, isRequired)) || (isRequired && IsRedis);
         if (isProtected || password.Length == 0)
             return (config, !isProtected);
         var added = ConfigurationFactory.ParseString($"""
@@ -63,15 +55,5 @@ internal sealed record PeerAdmission(bool HasCertificates, bool MayRequirePasswo
             {Tcp}.require-password = {(isRequired ? "on" : "off")}
             """);
         return (added.WithFallback(config), !isRequired);
-    }
-
-    private static bool UpdateMarker(string folder, bool isRequired)
-    {
-        var path = Path.Combine(folder, Marker);
-        if (!isRequired)
-            File.Delete(path);
-        else if (FolderIdentity.Find(folder) is null)
-            PrivateFiles.OpenHandle(path, FileMode.Create, FileShare.None).Dispose();
-        return File.Exists(path);
     }
 }

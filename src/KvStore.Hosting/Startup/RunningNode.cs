@@ -150,7 +150,7 @@ internal sealed class RunningNode : IAsyncDisposable
         var config = NodeGroup.WithRole(Config, group);
         if (_plan.Admission is { } admission)
         {
-            (config, var isOpen) = admission.Apply(config, settings.Gateway is { Listens: true }, _disk as FileDisk);
+            (config, var isOpen) = admission.Apply(config, settings.Gateway is { Listens: true });
             settings = settings with { IsPeerPortOpen = isOpen };
         }
         var identity = _plan.Identity ?? NodeIdentity.Create();

@@ -80,6 +80,6 @@ public sealed class RedisConfAccessTests : IDisposable
     private bool IsOpen(NodeArguments arguments)
     {
         var config = ConfigurationFactory.ParseString(HostConfiguration.Load(arguments, _conf.Variables, out var user));
-        return PeerAdmission.Of(user.Settings, user.IsRedis).Apply(config, hasGateway: true, disk: null).IsOpen;
+        return PeerAdmission.Of(user.Settings, user.IsRedis).Apply(config, hasGateway: true).IsOpen;
     }
 }
