@@ -25,11 +25,12 @@ public static class StopNotices
         return isClusterMode && !session.WantsForwarding ? StopNotice.Redirection : StopNotice.Close;
     }
 
-    // Released versions of KvStore.Client and kv send no library name, so their greetings identify them.
+    // KvStore.Client and kv send no library name yet, so their greetings identify them. A node of 0.8.0 takes a client
+    // with any name for a foreign one, so they can send theirs only when they need not work with that release.
     private static bool IsOwnClient(ClientSession session)
     {
         if (session.LibraryName.Length > 0)
-            return false;
+            return session.LibraryName == "KvStore.Client";
         return session.WantsForwarding || session is { RespVersion: 3, HasPinged: true };
     }
 }

@@ -25,6 +25,7 @@ public sealed class StopNoticeTests : RoundSpec
     [Theory]
     [InlineData(false, "HELLO 3", "PING")]
     [InlineData(false, "KVCLUSTER FORWARD")]
+    [InlineData(false, "CLIENT SETINFO LIB-NAME KvStore.Client")]
     [InlineData(true, "HELLO 3")]
     [InlineData(true, "PING")]
     [InlineData(true, "HELLO 3", "CLIENT SETINFO LIB-NAME ioredis", "PING")]
