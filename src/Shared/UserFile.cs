@@ -1,4 +1,4 @@
-using System.Text;
+using System.Text.Unicode;
 
 namespace KvStore;
 
@@ -11,38 +11,23 @@ internal static class UserFile
     // Far more than any configuration, list of users or password.
     private const int MaxBytes = 64 * 1024 * 1024;
 
-    // UTF-32's little-endian mark begins with UTF-16's.
-    private static readonly Encoding[] Encodings =
-    [
-        new UTF8Encoding(encoderShouldEmitUTF8Identifier: true, throwOnInvalidBytes: true),
-        new UTF32Encoding(bigEndian: false, byteOrderMark: true, throwOnInvalidCharacters: true),
-        new UTF32Encoding(bigEndian: true, byteOrderMark: true, throwOnInvalidCharacters: true),
-        new UnicodeEncoding(bigEndian: false, byteOrderMark: true, throwOnInvalidBytes: true),
-        new UnicodeEncoding(bigEndian: true, byteOrderMark: true, throwOnInvalidBytes: true),
-    ];
-
     /// <summary>The text, with its line ends as they are.</summary>
     /// <exception cref="IOException">The file can't be read, is too long, or is not text.</exception>
     /// <exception cref="UnauthorizedAccessException">The file may not be read.</exception>
     public static string ReadText(string path)
     {
         var bytes = ReadBytes(path);
-        var marked = Array.Find(Encodings, encoding => bytes.AsSpan().StartsWith(encoding.Preamble));
-        var content = bytes.AsSpan(marked?.Preamble.Length ?? 0);
-        var encoding = marked ?? Encodings[0];
-        if (marked is null && content.Contains((byte)0))
-            throw new IOException("it contains NUL bytes, as UTF-16 without a byte order mark does; save it as UTF-8");
-        try
+        using var reader = new StreamReader(new MemoryStream(bytes));
+        var text = reader.ReadToEnd();
+        // The reader replaces invalid bytes. A strict encoding would not tell the line, nor apply to UTF-16.
+        if (text.IndexOf('\uFFFD', StringComparison.Ordinal) is >= 0 and var at && !Utf8.IsValid(bytes))
         {
-            return encoding.GetString(content);
+            var encoding = reader.CurrentEncoding.WebName.ToUpperInvariant();
+            throw new IOException($"line {Lines(text[..at]).Length} is not valid {encoding}; save the file as UTF-8");
         }
-        catch (DecoderFallbackException error)
-        {
-            var valid = content[..Math.Clamp(error.Index, 0, content.Length)];
-            var line = Lines(Encoding.GetEncoding(encoding.CodePage).GetString(valid)).Length;
-            throw new IOException(
-                $"line {line} is not valid {encoding.WebName.ToUpperInvariant()}; save the file as UTF-8", error);
-        }
+        return text.Contains('\0', StringComparison.Ordinal)
+            ? throw new IOException("it contains NUL bytes, as UTF-16 without a byte order mark does; save it as UTF-8")
+            : text;
     }
 
     /// <summary>The lines, which may end in LF, CRLF or CR.</summary>

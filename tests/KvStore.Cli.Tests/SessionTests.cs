@@ -79,6 +79,23 @@ public sealed class SessionTests
         read.ShouldBe(cut.Split('|'));
     }
 
+    [Fact]
+    public async Task Bytes_without_a_byte_order_mark_stay_as_they_are()
+    {
+        var bytes = Enumerable.Range(128, 128).Select(static b => (byte)b).ToArray();
+        (await new PipedLines(new MemoryStream(bytes)).ReadAsync("")).ShouldBe(bytes);
+    }
+
+    [Theory]
+    [InlineData("\u00ef\u00bb\u00bfPUT a caf\u00e9\n", "UTF-8")]
+    [InlineData("\u00ff\u00fea\0\0\u00d8b\0\n\0", "UTF-16")]
+    public async Task Bytes_that_contradict_the_byte_order_mark_are_refused(string bytes, string encoding)
+    {
+        var lines = new PipedLines(new MemoryStream(Encoding.Latin1.GetBytes(bytes)));
+        var error = await Should.ThrowAsync<IOException>(() => lines.ReadAsync(""));
+        error.Message.ShouldContain($"not valid {encoding};");
+    }
+
     [Theory]
     [InlineData("SET a hello world\n", "ERR syntax error\nkv: quote a value that has spaces")]
     [InlineData("GET\u00c2\u00a0a\n", "ERR syntax error\nkv: the command contains a no-break space")]

@@ -21,6 +21,8 @@ public sealed class UserFileTests : IDisposable
 
     [Theory]
     [InlineData("a\r\nb\rcaf\u00e9 c\n", "line 3 is not valid UTF-8; save the file as UTF-8")]
+    [InlineData("\u00ef\u00bb\u00bfa\ncaf\u00c3", "line 2 is not valid UTF-8; save the file as UTF-8")]
+    [InlineData("\u00ff\u00fea\0\n\0\0\u00d8b\0", "line 2 is not valid UTF-16; save the file as UTF-8")]
     [InlineData("a\0b\0", "it contains NUL bytes, as UTF-16 without a byte order mark does; save it as UTF-8")]
     public void Another_encoding_is_refused_with_the_cause(string bytes, string message)
     {

@@ -86,7 +86,7 @@ internal static class HelpText
             --dry-run                      check and count, but write nothing
             --db N                         put all keys into this database
             --format NAME                  rdb, aof, jsonl, csv or commands, if the file does not show it
-            --encoding NAME                of a text file that is neither UTF-8 nor UTF-16, such as windows-1252
+            --encoding NAME                of a text file without a BOM that is not UTF-8, such as windows-1252
             --columns KEY,VALUE[,TTL]      the columns of a CSV file to import, by name or number
             --ttl-unit UNIT                ms, seconds, minutes, hours, days, weeks or unix, if import asks for it
             --as-strings                   import CSV rows as strings although a column names another type

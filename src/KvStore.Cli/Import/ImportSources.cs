@@ -35,6 +35,8 @@ internal static class ImportSources
         var format = data.Options["--format"].LastOrDefault() ?? Detect(file, text, data, onNotice);
         if (format is not ("rdb" or "aof" or "jsonl" or "csv" or "commands"))
             throw new UsageException($"--format takes rdb, aof, jsonl, csv or commands, not '{format}'");
+        if (format is not ("rdb" or "aof"))
+            RefuseUnmarkedUtf16(text);
         file.Position = 0;
         return format != "csv" && CsvOptionIn(data) is { } option
             ? throw new UsageException($"{option} is an option for CSV, but the format is {format}")
@@ -54,6 +56,15 @@ internal static class ImportSources
     public static bool IsCsvOnlyByDefault(DataArguments data) => !data.Options.Contains("--format")
         && CsvOptionIn(data) is null && !IsCsv(Path.GetExtension(data.Words[0]));
 
+    // Its bytes may be valid UTF-8 too, and would become keys with NULs.
+    private static void RefuseUnmarkedUtf16(TextFile text)
+    {
+        if (!text.LacksMark)
+            return;
+        throw new FailedException("the input has NUL bytes, as UTF-16 without a byte order mark does; "
+            + "save it as UTF-8, or name its encoding with --encoding utf-16 or utf-16be");
+    }
+
     private static bool IsCsv(string extension) => extension.ToLowerInvariant() is ".csv" or ".tsv";
 
     private static string? CsvOptionIn(DataArguments data) =>
@@ -72,6 +83,7 @@ internal static class ImportSources
             throw new FailedException($"{name} {kind}");
         if (extension == ".rdb")
             return "rdb";
+        RefuseUnmarkedUtf16(text);
         if (text.IsPlainUtf8 && ForeignFiles.IfBinary(start) is { } binary)
             throw new FailedException($"{name} {binary}");
         if (extension is ".jsonl" or ".ndjson" or ".json" || text.StartsLikeJson())

@@ -36,20 +36,34 @@ public sealed class CsvTests : IDisposable
     }
 
     [Theory]
-    [InlineData("utf-8", true)]
-    [InlineData("utf-16", true)]
-    [InlineData("utf-16", false)]
-    [InlineData("utf-16BE", true)]
-    [InlineData("utf-32", true)]
-    public async Task Unicode_is_recognized_in_CSV_and_JSON_Lines(string name, bool hasMark)
+    [InlineData("utf-8")]
+    [InlineData("utf-16")]
+    [InlineData("utf-16BE")]
+    [InlineData("utf-32")]
+    [InlineData("utf-32BE")]
+    public async Task Unicode_is_recognized_in_CSV_and_JSON_Lines(string name)
     {
         var encoding = Encoding.GetEncoding(name);
-        byte[] Encode(string text) => [.. hasMark ? encoding.Preamble : [], .. encoding.GetBytes(text)];
+        byte[] Encode(string text) => [.. encoding.Preamble, .. encoding.GetBytes(text)];
 
         await _server.ImportAsync(Encode("""{"key":"k:1","value":"é"}"""));
         await _server.ImportAsync(Encode(Clean));
 
         _server.Kv.Output.ShouldStartWith("2 keys imported, 1 skipped");
+        _server.Contents().ShouldBe(Expected);
+    }
+
+    [Theory]
+    [InlineData("utf-16")]
+    [InlineData("utf-16BE")]
+    public async Task UTF16_without_a_mark_is_refused_until_it_is_named(string name)
+    {
+        var bytes = Encoding.GetEncoding(name).GetBytes(Clean);
+
+        (await _server.ImportAsync(bytes)).ShouldBe(1);
+        _server.Kv.Error.ShouldContain("--encoding utf-16");
+
+        (await _server.ImportAsync(bytes, "--encoding", name)).ShouldBe(0);
         _server.Contents().ShouldBe(Expected);
     }
 

@@ -9,38 +9,25 @@ internal sealed class TextFile
 {
     private const int BufferBytes = 64 * 1024;
 
-    private static readonly Encoding StrictUtf8 = new UTF8Encoding(true, throwOnInvalidBytes: true);
-
-    // UTF-32 comes first, because its mark starts like that of UTF-16.
-    private static readonly Encoding[] Marked =
-    [
-        new UTF32Encoding(bigEndian: false, byteOrderMark: true, throwOnInvalidCharacters: true),
-        new UnicodeEncoding(bigEndian: false, byteOrderMark: true, throwOnInvalidBytes: true),
-        new UnicodeEncoding(bigEndian: true, byteOrderMark: true, throwOnInvalidBytes: true),
-        StrictUtf8,
-    ];
-
     private readonly Stream _file;
     private readonly Encoding _encoding;
     private readonly int _markBytes;
+    private readonly bool _isNamed;
 
-    /// <summary>Detects the encoding. A byte-order mark overrides <paramref name="encodingName"/>.</summary>
+    /// <summary>A byte-order mark overrides <paramref name="encodingName"/>.</summary>
     /// <exception cref="UsageException">The encoding is unknown.</exception>
     public TextFile(Stream file, string? encodingName)
     {
-        _file = file;
-        var start = new byte[4];
+        (_file, _isNamed) = (file, encodingName is not null);
+        _encoding = Named(encodingName ?? "utf-8");
         file.Position = 0;
-        start = start[..file.ReadAtLeast(start, start.Length, throwOnEndOfStream: false)];
-        var named = encodingName is null ? null : Named(encodingName);
-        var marked = Array.Find(Marked, encoding => start.AsSpan().StartsWith(encoding.Preamble));
-        _markBytes = marked?.Preamble.Length ?? 0;
-        _encoding = marked ?? named ?? start switch
-        {
-            [not 0, 0, not 0, 0] => Marked[1],
-            [0, not 0, 0, not 0] => Marked[2],
-            _ => StrictUtf8,
-        };
+        // No mark stands for Latin-1, so the reader keeps it only if there is none.
+        using var reader = new StreamReader(file, Encoding.Latin1, leaveOpen: true);
+        _ = reader.Peek();
+        if (reader.CurrentEncoding.Preamble.IsEmpty)
+            return;
+        _encoding = Named(reader.CurrentEncoding.WebName);
+        _markBytes = _encoding.Preamble.Length;
     }
 
     public long Position => _file.Position;
@@ -49,6 +36,9 @@ internal sealed class TextFile
 
     /// <summary>True for UTF-8 without a byte order mark.</summary>
     public bool IsPlainUtf8 => _encoding is UTF8Encoding && _markBytes == 0;
+
+    /// <summary>True if it has neither a mark nor a named encoding, and begins like ASCII in UTF-16.</summary>
+    public bool LacksMark => IsPlainUtf8 && !_isNamed && ReadStart(2) is ['\0', not '\0'] or [not '\0', '\0'];
 
     /// <summary>The text of the first bytes, with replacements for those that are not valid.</summary>
     public string ReadStart(int maxBytes)
@@ -77,15 +67,8 @@ internal sealed class TextFile
     }
 
     /// <summary>Whether the text begins like a JSON object or an array of them. A key may begin with a brace.</summary>
-    public bool StartsLikeJson()
-    {
-        var start = new byte[256];
-        _file.Position = _markBytes;
-        var length = _file.ReadAtLeast(start, start.Length, throwOnEndOfStream: false);
-        // Without the zeros of UTF-16, ASCII is the same in every encoding.
-        return start.Take(length).Where(static b => b > ' ').ToArray()
-            is [(byte)'{', (byte)'"', ..] or [(byte)'[', (byte)'{', (byte)'"', ..];
-    }
+    public bool StartsLikeJson() =>
+        ReadStart(256).Where(static c => c > ' ').ToArray() is ['{', '"', ..] or ['[', '{', '"', ..];
 
     /// <summary>Finds the first line that is not valid in the encoding.</summary>
     public DamagedInputException Invalid()
