@@ -105,9 +105,23 @@ internal static class DamagedFiles
 
     private static void Duplicate(string from, string to, bool mayLink)
     {
-        if (!mayLink || !SystemCalls.TryLink(from, to))
+        if (!mayLink || !TryLink(from, to))
             File.Copy(from, to);
         using var file = File.OpenHandle(to, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
         FileSync.SyncFile(file, to);
+    }
+
+    private static bool TryLink(string from, string to)
+    {
+        try
+        {
+            File.CreateHardLink(to, from);
+            return true;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            // Not every file system has hard links.
+            return false;
+        }
     }
 }

@@ -88,13 +88,6 @@ internal static partial class SystemCalls
             _ = posix_fadvise(file, offset, bytes, Needed);
     }
 
-    /// <summary>Creates a hard link; false where the system cannot.</summary>
-    public static bool TryLink(string existing, string path) =>
-        !OperatingSystem.IsWindows() && link(existing, path) == 0;
-
-    [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int link(string existing, string path);
-
     [LibraryImport("libc", SetLastError = true)]
     private static partial int flock(SafeFileHandle file, int operation);
 

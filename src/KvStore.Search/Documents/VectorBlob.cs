@@ -1,3 +1,4 @@
+using System.Numerics;
 using KvStore.Commands.Values;
 using KvStore.Search.Model;
 using static System.Buffers.Binary.BinaryPrimitives;
@@ -49,9 +50,8 @@ internal static class VectorBlob
             case VectorType.Float16:
                 return TryWriteHalfLittleEndian(element, (Half)number);
             case VectorType.BFloat16:
-                // The upper half of a float.
-                var upper = BitConverter.SingleToUInt32Bits((float)number) / 65536.0;
-                return TryWriteUInt16LittleEndian(element, (ushort)Math.Round(upper, MidpointRounding.ToEven));
+                // Through a float, like Float32. Rounding the double directly would change some stored vectors.
+                return TryWriteBFloat16LittleEndian(element, (BFloat16)(float)number);
             default:
                 element[0] = (byte)(int)number;
                 var aboveMin = type == VectorType.Int8 ? number - sbyte.MinValue : number;

@@ -48,6 +48,7 @@ public sealed class FieldReaderTests : DocumentTests
     [InlineData("Float64", "$.a", "[1,2]", "000000000000F03F0000000000000040")]
     [InlineData("Float16", "$.a", "[1,-2]", "003C00C0")]
     [InlineData("BFloat16", "$.a", "[1.00390625,1.01171875]", "803F823F")]
+    [InlineData("BFloat16", "$.a", "[1.00390625001,-1e-40]", "803F0180")]
     [InlineData("Int8", "$.a", "[-128,127]", "807F")]
     [InlineData("UInt8", "$.a", "[[0,255],[1,2]]", "00FF|0102")]
     [InlineData("UInt8", "$.a[*]", "[null,[1,2]]", "0102")]
