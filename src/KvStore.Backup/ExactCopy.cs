@@ -21,9 +21,9 @@ internal sealed class ExactCopy(BackupCluster cluster, SourceCheck sources, stri
         {
             await cluster.RetryAsync(async () => obstacle = await AttemptAsync());
         }
-        catch (BackupRefusedException error) when (error.IsTemporary || error.IsOfEarlierRelease)
+        catch (BackupRefusedException error) when (error.IsTemporary)
         {
-            obstacle = error.IsTemporary ? error.Message.Split(' ', 2)[^1] : "a node runs an earlier release";
+            obstacle = error.Message.Split(' ', 2)[^1];
         }
         if (obstacle is not null)
             Discard();

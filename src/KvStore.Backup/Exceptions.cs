@@ -30,8 +30,6 @@ public sealed class BackupRefusedException(Reply reply) : Exception(reply.ToStri
 
     internal bool LacksMemory => Begins("OOM") || Begins("ERR reply exceeds the free memory");
 
-    internal bool IsOfEarlierRelease => Begins("ERR wrong number");
-
     internal static Reply ThrowIfError(Reply reply) => reply.IsError ? throw new BackupRefusedException(reply) : reply;
 
     private bool Begins(string text) => Message.StartsWith(text, StringComparison.Ordinal);

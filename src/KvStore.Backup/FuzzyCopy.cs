@@ -1,5 +1,3 @@
-using KvStore.Core.Backup;
-
 namespace KvStore.Backup;
 
 /// <summary>
@@ -23,37 +21,16 @@ internal sealed class FuzzyCopy(BackupCluster cluster, Action<int?> begin, Func<
         // The cluster may have gained its second group since the start, or lost it.
         var parts = (await cluster.ListPartsAsync()).Select(part => part with { Range = part.Range ?? range });
         foreach (var part in parts.Where(part => range is null || part.Range == range))
-        {
-            try
-            {
-                await ReadPagesAsync(part.Group, part.CommandFor, static records => records);
-            }
-            catch (BackupRefusedException error) when (error.IsOfEarlierRelease && part.Range is null)
-            {
-                await ReadWithoutFormatAsync(part.Group);
-            }
-        }
+            await ReadPagesAsync(part);
     }
 
-    // Storage keys came with hashes. A node of the release before exports keys as its clients gave them.
-    private async Task ReadWithoutFormatAsync(string group)
-    {
-        var hasPlainKeys = await cluster.SendAsync(group, "HLEN", "") is { IsError: true } reply
-            && reply.ToString().StartsWith("ERR unknown command", StringComparison.Ordinal);
-        await ReadPagesAsync(
-            group,
-            static cursor => ["KVDATA", "EXPORT", cursor],
-            records => hasPlainKeys ? BackupKeys.FromPlain(records.Span) : BackupKeys.FromHashesOnly(records.Span));
-    }
-
-    private async Task ReadPagesAsync(
-        string group, Func<string, string[]> commandFor, Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> convert)
+    private async Task ReadPagesAsync(RangePart part)
     {
         var cursor = "0";
         do
         {
-            var page = ExportPage.Read(await cluster.AskAsync(group, commandFor(cursor)));
-            await add(convert(page.Records));
+            var page = ExportPage.Read(await cluster.AskAsync(part.Group, part.CommandFor(cursor)));
+            await add(page.Records);
             cursor = page.Next;
         }
         while (cursor != "0");

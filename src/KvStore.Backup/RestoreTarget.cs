@@ -21,8 +21,7 @@ public sealed record RestoreTarget(Reply Node, RangeSet Ranges, string? Group)
         MaxRequestBytes = (int)NumberOf(Node, "request-limit"),
     };
 
-    // Releases before 0.6.0 lack the field.
-    private readonly long _valuesInMemoryBytes = Node.Find("values-in-memory")?.Integer ?? 0;
+    private readonly long _valuesInMemoryBytes = NumberOf(Node, "values-in-memory");
 
     // A node checks its memory before a write, so the last entry may exceed the limit.
     private long _bytesBeforeLast;

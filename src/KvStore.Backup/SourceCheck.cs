@@ -41,8 +41,7 @@ internal sealed class SourceCheck(BackupCluster cluster)
         foreach (var group in groups)
         {
             _cutOffNodes.Remove(group);
-            if (await DescribeAsync(group) is { } first)
-                asked.Add((group, first));
+            asked.Add((group, await DescribeAsync(group)));
         }
         foreach (var (group, first) in asked)
         {
@@ -54,27 +53,17 @@ internal sealed class SourceCheck(BackupCluster cluster)
         }
     }
 
-    private static Reply Field(Reply? source, string name) =>
-        source?.Find(name) ?? throw new InvalidReplyException($"the node's answer has no field '{name}'");
+    private static Reply Field(Reply source, string name) =>
+        source.Find(name) ?? throw new InvalidReplyException($"the node's answer has no field '{name}'");
 
-    private async Task<Reply?> DescribeAsync(string group)
-    {
-        try
-        {
-            return await cluster.AskAsync(group, "KVDATA", "EXPORT", "0", "SOURCE");
-        }
-        catch (BackupRefusedException error) when (error.IsOfEarlierRelease)
-        {
-            return null;
-        }
-    }
+    private Task<Reply> DescribeAsync(string group) => cluster.AskAsync(group, "KVDATA", "EXPORT", "0", "SOURCE");
 
-    private async Task<bool> HearsMajorityAsync(string group, Reply? source)
+    private async Task<bool> HearsMajorityAsync(string group, Reply source)
     {
         var startMs = Field(source, "uptime-ms").Integer;
         for (var waitedMs = 0; ; waitedMs += PollMs)
         {
-            Indexes = source?.Find("indexes")?.Items ?? [];
+            Indexes = Field(source, "indexes").Items;
             var silentMs = Field(source, "majority-silent-ms").Integer;
             if (silentMs is < 0 or > MaxSilentMs || waitedMs > MaxSilentMs + SecondStatusMs)
                 return false;

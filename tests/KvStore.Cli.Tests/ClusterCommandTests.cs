@@ -33,13 +33,14 @@ public sealed class ClusterCommandTests
 
     [Theory]
     [InlineData(false, "")]
-    [InlineData(true, "protocol 14, can use 15 (n1)\n")]
+    [InlineData(true, "protocol 20, can use 21 (n1)\nhealthy (n1)\n")]
     public async Task Show_tells_a_person_the_protocol_without_changing_its_output(bool isPerson, string summary)
     {
         using var server = new ScriptedServer(
             [
                 Hello + "%1\r\n+members\r\n*2\r\n"
-                + "%8\r\n" + First + "+protocol-active\r\n:14\r\n+protocol-newest\r\n:15\r\n"
+                + "%10\r\n" + First + "+protocol-active\r\n:20\r\n+protocol-newest\r\n:21\r\n"
+                + "+health\r\n+healthy\r\n+health-cause\r\n+\r\n"
                 + "%8\r\n" + Second + "+protocol-active\r\n:0\r\n+protocol-newest\r\n:0\r\n",
             ]);
         await KvCommand.RunAsync(
@@ -54,7 +55,7 @@ public sealed class ClusterCommandTests
     [InlineData("lagging", "slow", "lagging: slow (n1)\n")]
     public async Task Show_tells_a_person_the_health_of_each_node(string state, string cause, string summary)
     {
-        var member = $"%8\r\n{First}+health\r\n+{state}\r\n+health-cause\r\n+{cause}\r\n";
+        var member = $"%9\r\n{First}+protocol-active\r\n:0\r\n+health\r\n+{state}\r\n+health-cause\r\n+{cause}\r\n";
         using var server = new ScriptedServer([Hello + "%1\r\n+members\r\n*1\r\n" + member]);
         await KvCommand.RunAsync(
             ["cluster", "show", "--at", server.Port],
@@ -85,17 +86,6 @@ public sealed class ClusterCommandTests
     }
 
     [Fact]
-    public async Task Status_is_about_the_node_that_was_asked()
-    {
-        using var server = new ScriptedServer(
-            [
-                Hello + "%9\r\n" + First + "$6\r\nleader\r\n$7\r\nfirst:1\r\n$7\r\nmembers\r\n:2\r\n$11\r\nunreachable\r\n:1\r\n",
-            ]);
-        (await RunAsync(server, "status")).ShouldBe(ExitCode.Ok);
-        Output.ShouldBe("n1 | first:1 | [a,b] | up | reachable | 1.2.3\nleader: first:1\nmembers: 2\nunreachable: 1\n");
-    }
-
-    [Fact]
     public async Task Status_tells_the_command_leader_from_the_membership_leader()
     {
         using var server = new ScriptedServer(
@@ -104,8 +94,8 @@ public sealed class ClusterCommandTests
                 + "+command-leader\r\n+n2\r\n",
             ]);
         (await RunAsync(server, "status")).ShouldBe(ExitCode.Ok);
-        Output.ShouldEndWith(
-            "leader: first:1\nmembers: 2\nunreachable: 0\n"
+        Output.ShouldBe(
+            "n1 | first:1 | [a,b] | up | reachable | 1.2.3\nleader: first:1\nmembers: 2\nunreachable: 0\n"
             + "command leader: n2 ('leader' above only manages the membership)\n");
     }
 

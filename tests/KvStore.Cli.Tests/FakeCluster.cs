@@ -68,7 +68,7 @@ internal sealed class FakeCluster : IDisposable
 
     /// <summary>The reply to <c>KVDATA MARK</c>.</summary>
     public byte[] Marks() => Encoding.ASCII.GetBytes($"*{Net.Replicas.Count}\r\n" + string.Concat(Net.Replicas.Select(
-        static r => $"*3\r\n+{r.Groups.Name}={r.Data.NewestClock}\r\n:1000000\r\n:1000\r\n")));
+        static r => $"*3\r\n+{r.Groups.Name}={r.Data.MarkClock}\r\n:1000000\r\n:1000\r\n")));
 
     public void Pass(long ms)
     {

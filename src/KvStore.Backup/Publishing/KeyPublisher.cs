@@ -2,13 +2,12 @@ using System.Globalization;
 using System.Text;
 using KvStore.Client;
 using KvStore.Commands.Values;
-using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Backup.Publishing;
 
 // Publishing a key. Restores and imports write while clients do, and may be interrupted. So they use one operation: a
 // conditional transaction on one key, which may be far larger than EXEC allows.
-// 1. Mark. KVDATA MARK returns the clock of each group's latest write, the limits and the protocol (KvStageCommands).
+// 1. Mark. KVDATA MARK returns the clock of each group's latest write, and the limits (KvStageCommands).
 // 2. Stage. KVDATA STAGE sends the key's commands to the leader in pieces. They stay in the memory of that connection's
 //    session, and are neither logged nor replicated. A small key skips this step.
 // 3. Publish. KVDATA PUBLISH checks the user's permission for each command, and tests the condition. It then runs the
@@ -81,7 +80,6 @@ public sealed class KeyPublisher
     private readonly Action<string> _warn;
     private byte[][] _marks = [];
     private int _pieceBytes;
-    private bool _hasAllConditions;
 
     private KeyPublisher(SendPipeline send, TimeProvider time, Action<string> warn) =>
         (Send, _time, _warn) = (send, time, warn);
@@ -128,9 +126,6 @@ public sealed class KeyPublisher
         _marks = [.. reply.Items.Select(static group => group.Items[0].Bytes.ToArray())];
         StageBytes = reply.Items.Min(static group => group.Items[1].Integer);
         _pieceBytes = (int)Math.Clamp(reply.Items.Min(static group => group.Items[2].Integer), 1, BytesAtOnce);
-        _hasAllConditions = reply.Items.All(
-            static group => group.Items is [_, _, _, var protocol, ..]
-                && Capability.PublishConditions.IsIn(protocol.Integer));
     }
 
     /// <summary>Publishes keys of different names, and returns each once it is done or kept.</summary>
@@ -287,13 +282,12 @@ public sealed class KeyPublisher
         return [.. words];
     }
 
-    // Before protocol 19, a mark goes only with UNCHANGED alone.
-    private byte[][] WordsOf(PublishIf condition, byte[][] marks) => condition switch
+    private static byte[][] WordsOf(PublishIf condition, byte[][] marks) => condition switch
     {
         PublishIf.Unchanged => [Word("UNCHANGED"), .. marks],
-        PublishIf.AbsentAndUnchanged when _hasAllConditions => [Word("ABSENT"), Word("UNCHANGED"), .. marks],
-        PublishIf.Uncollected when _hasAllConditions => [Word("UNCOLLECTED"), .. marks],
-        PublishIf.Absent or PublishIf.AbsentAndUnchanged => [Word("ABSENT")],
+        PublishIf.AbsentAndUnchanged => [Word("ABSENT"), Word("UNCHANGED"), .. marks],
+        PublishIf.Uncollected => [Word("UNCOLLECTED"), .. marks],
+        PublishIf.Absent => [Word("ABSENT")],
         _ => [],
     };
 

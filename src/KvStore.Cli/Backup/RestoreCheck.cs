@@ -65,17 +65,9 @@ internal sealed class RestoreCheck(CommandLine line, Terminal terminal, Progress
     {
         // Of all databases, as in the backup.
         onKeys((await connection.AskAsync("KVDATA", "DIGEST")).Number("keys"));
-        var limits = await connection.SendAsync("KVDATA", "IMPORT", "CHECK");
-        // A node of an earlier release. It has checked nothing, not even the user's permissions.
-        var isOld = limits.IsError && limits.ToString().StartsWith("ERR wrong number", StringComparison.Ordinal);
-        if (isOld && _onlyNewer)
-            throw new FailedException("the node's release does not support --newer");
-        if (isOld || !limits.IsError)
-            plan.CheckFormat(isOld ? null : limits);
-        var warning = isOld ? "the node's release does not report its limits, so entries are not checked against them"
-            : limits.IsError ? throw new RefusedException(limits)
-            : plan.CheckLimits([new(limits, RangeSet.All, Group: null)], nowMs, MustFit);
-        Warn(plan.Warning, warning);
+        var limits = await connection.AskAsync("KVDATA", "IMPORT", "CHECK");
+        plan.CheckFormat(limits);
+        Warn(plan.Warning, plan.CheckLimits([new(limits, RangeSet.All, Group: null)], nowMs, MustFit));
     }
 
     private void Warn(params string?[] warnings)

@@ -48,9 +48,9 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
         {
             if (_replaces)
             {
-                // In cluster mode FLUSHALL would cover one group. An older node refuses this, and has only one.
+                // In cluster mode FLUSHALL would cover one group.
                 await connection.SendAsync("KVCLUSTER", "FORWARD");
-                if (await connection.FlushKeysAsync() is { IsError: true } refusal)
+                if (await connection.SendAsync("FLUSHALL", "KEEPINDEXES") is { IsError: true } refusal)
                     throw new RefusedException(refusal);
                 // Or the flush would count as a client's deletion of every key.
                 await publisher.MarkAsync();

@@ -19,9 +19,8 @@ internal sealed class ClusterLayout
         var self = status.Text("id");
         Groups = [.. status.Field("groups").Items.Select(group => NodeGroup.Read(group, self, asked, askedAddress))];
         IsRebalancing = status.Field("rebalance").Number("running") != 0;
-        // A node of an earlier release has neither field.
-        _divided = status.Find("divided")?.Items ?? [];
-        Pins = new((status.Find("pins")?.Items ?? []).Select(static (pin, at) => new Pin(
+        _divided = status.Field("divided").Items;
+        Pins = new(status.Field("pins").Items.Select(static (pin, at) => new Pin(
             at + 1, (int)pin.Number("database"), Encoding.Latin1.GetString(pin.Field("prefix").Bytes.Span),
             pin.Text("group"))));
     }
@@ -42,7 +41,7 @@ internal sealed class ClusterLayout
     /// <summary>The groups that have slots or nodes.</summary>
     public IEnumerable<NodeGroup> InUse => Groups.Where(g => g.Nodes.Count > 0 || Owners.Contains(g));
 
-    /// <summary>Asks a node. Null if it is in the only group, as in earlier releases.</summary>
+    /// <summary>Asks a node. Null if it is in the only group.</summary>
     /// <exception cref="RefusedException">There are several groups, and the user may not list them.</exception>
     public static async Task<ClusterLayout?> AskIfSeveralAsync(NodeConnection connection, Endpoint asked)
     {
@@ -52,7 +51,7 @@ internal sealed class ClusterLayout
             var isSingle = status.Field("groups").Items is [var only] && only.Text("name") == status.Text("group");
             return isSingle ? null : new(status, asked, connection.Address);
         }
-        // A user whose rules predate KVSHARDS can go on with one group, but must not take one of several for the whole.
+        // A user without KVSHARDS can go on with one group, but must not take one of several for the whole.
         var isPartial = status.ToString().StartsWith("NOPERM", StringComparison.Ordinal)
             && (await connection.SendAsync("KVDATA", "DIGEST")).Find("group") is not null;
         return isPartial ? throw new RefusedException(status) : null;

@@ -22,7 +22,7 @@ internal sealed class PinProposal(CommandLine line, Terminal terminal)
     /// <exception cref="FailedException">No flag does.</exception>
     public async Task WarnAsync(NodeConnection connection)
     {
-        // A node of an earlier release has no sample, and a user's rules may predate the subcommand.
+        // The user may lack the subcommand.
         if (await connection.SendAsync("KVSHARDS", "CROSSINGS") is not { IsError: false, Items.Count: > 0 } crossings)
             return;
         terminal.WriteError("warning: these commands use keys of several slots, and would fail with CROSSSLOT:");

@@ -66,7 +66,7 @@ internal sealed class RebalanceCommand(CommandLine line, Terminal terminal)
         foreach (var move in plan.Field("moves").Items)
         {
             yield return $"{move.Text("from")} -> {move.Text("to")}: {move.Number("slots")} slots, "
-                + (move.Find("pins") is not null && move.Number("pins") is > 0 and var pins ? $"{pins} pins, " : "")
+                + (move.Number("pins") is > 0 and var pins ? $"{pins} pins, " : "")
                 + $"about {move.Number("keys")} keys, {MemorySize.Human(move.Number("bytes"))}";
         }
         yield return $"slots afterwards: {Shares(plan, "target-slots")}";

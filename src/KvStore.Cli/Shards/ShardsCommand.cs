@@ -22,7 +22,7 @@ internal sealed class ShardsCommand(CommandLine line, Terminal terminal)
             return ReplyOutput.Print(status, line, terminal);
         string[] header = ["group", "state", "slots", "keys", "memory", "leader", "nodes"];
         PrintTable([header, .. status.Field("groups").Items.Select(Row)]);
-        if (status.Find("pins") is { Items.Count: > 0 } pins)
+        if (status.Field("pins") is { Items.Count: > 0 } pins)
         {
             terminal.WriteLine("");
             PrintTable([["pin", "state", "group", "keys", "memory"], .. pins.Items.Select(PinRow)]);

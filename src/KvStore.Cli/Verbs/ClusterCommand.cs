@@ -63,9 +63,7 @@ internal sealed class ClusterCommand(CommandLine line, Terminal terminal)
         yield return $"leader: {reply.Text("leader")}";
         yield return $"members: {reply.Text("members")}";
         yield return $"unreachable: {reply.Text("unreachable")}";
-        // Earlier builds have no command leader.
-        if (reply.Find("command-leader")?.ToString() is not { } name)
-            yield break;
+        var name = reply.Text("command-leader");
         yield return $"command leader: {(name.Length > 0 ? name : "-")} ('leader' above only manages the membership)";
     }
 
@@ -90,15 +88,14 @@ internal sealed class ClusterCommand(CommandLine line, Terminal terminal)
             terminal.WriteError(summary);
     }
 
-    // Earlier builds report none.
     private static string? Health(Reply member) =>
-        member.Find("health") is null || member.Text("name").Length == 0 ? null
+        member.Text("name").Length == 0 ? null
         : member.Text("health-cause") is { Length: > 0 } cause ? $"{member.Text("health")}: {cause}"
         : member.Text("health");
 
     private static string? Protocol(Reply member)
     {
-        if (member.Find("protocol-active") is null || member.Number("protocol-active") <= 0)
+        if (member.Number("protocol-active") <= 0)
             return null;
         var (active, newest) = (member.Number("protocol-active"), member.Number("protocol-newest"));
         return newest > active ? $"protocol {active}, can use {newest}" : $"protocol {active}";

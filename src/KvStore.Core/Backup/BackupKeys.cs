@@ -60,14 +60,6 @@ public sealed class BackupKeys(uint version)
             ? name
             : new StorageKey(0, name).In(ref buffer);
 
-    /// <summary>Converts records that a node with plain keys has exported.</summary>
-    public static ReadOnlyMemory<byte> FromPlain(ReadOnlySpan<byte> records) =>
-        FirstFormat.Convert(records, IncarnationId.None);
-
-    /// <summary>Converts records that a node without sets, sorted sets, lists and streams has exported.</summary>
-    public static ReadOnlyMemory<byte> FromHashesOnly(ReadOnlySpan<byte> records) =>
-        FirstFormat.Convert(records, IncarnationId.None, FirstFormat.VersionWithHashes);
-
     /// <summary>Adds the next name of the file.</summary>
     public void Add(ReadOnlySpan<byte> name)
     {

@@ -95,14 +95,11 @@ internal sealed class ReplicaSurvey
         // A spare or a drained group has no keys.
         if (!_groups.Contains(group))
             return;
-        var states = info["replica_states"].FirstOrDefault() is { } text ? Parse(text) : await AskOlderAsync(node);
-        if (states is null)
-            return;
         if (info["set_aside_backups"].FirstOrDefault() is not (null or "0"))
             WithSetAsideData.Add(name);
         _answered.Add(name);
         _answeredGroups.Add(group);
-        foreach (var (replica, state) in states)
+        foreach (var (replica, state) in Parse(info["replica_states"].First()))
             _states[replica] = (SyncState)Math.Max((int)state, (int)_states.GetValueOrDefault(replica));
     }
 
@@ -110,16 +107,6 @@ internal sealed class ReplicaSurvey
         from pair in text.Split(',', StringSplitOptions.RemoveEmptyEntries)
         let at = pair.LastIndexOf('=')
         select (pair[..at], Enum.Parse<SyncState>(pair[(at + 1)..], ignoreCase: true));
-
-    // Release 0.6.0 lacks that field, and does not tell whether the voters or an operator forgot a replica.
-    private async Task<IEnumerable<(string Name, SyncState State)>?> AskOlderAsync(string? node) =>
-        (await SendAsync(node, "KVDATA", "REPLICAS"))?.Items
-            .Where(static replica => replica.Text("state") != "forgotten")
-            .Select(static replica => (
-                replica.Text("name"),
-                replica.Text("state") != "live" ? SyncState.Away
-                : replica.Number("lag") == 0 ? SyncState.Synced
-                : SyncState.Syncing));
 
     // Returns null if another node does not answer.
     private async Task<Reply?> SendAsync(string? node, params KvValue[] words)

@@ -85,7 +85,7 @@ internal sealed class FollowTarget(NodeConnection connection, ImportTarget limit
     public async Task EmptyAsync()
     {
         await AskAsync("FUNCTION", "FLUSH");
-        if (await connection.FlushKeysAsync() is { IsError: true } reply)
+        if (await connection.SendAsync("FLUSHALL", "KEEPINDEXES") is { IsError: true } reply)
             throw Refusal(["FLUSHALL"], $"{reply}");
     }
 

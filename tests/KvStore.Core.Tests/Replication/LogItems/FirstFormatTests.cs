@@ -51,16 +51,6 @@ public sealed class FirstFormatTests
         name.ToArray().ShouldBe(new StorageKey(0, like).ToArray());
     }
 
-    [Fact]
-    public void An_export_with_plain_keys_is_converted_for_a_backup() =>
-        BackupKeys.FromPlain(Record("\u00ff\u0001k", IncarnationId.None)).ToArray()
-            .ShouldBe(Record("\u00ff\0\u00ff\u0001k", IncarnationId.None));
-
-    [Fact]
-    public void An_export_of_a_node_without_sets_contains_none() =>
-        BackupKeys.FromHashesOnly(Record(LikeSetMember, IncarnationId.None)).ToArray()
-            .ShouldBe(Record("\u00ff\0" + LikeSetMember, IncarnationId.None));
-
     [Theory]
     [InlineData(2, LikeExpiry, "\u00ff\0" + LikeExpiry)]
     [InlineData(2, "\u00ff\u0001k", "\u00ff\u0001k")]
