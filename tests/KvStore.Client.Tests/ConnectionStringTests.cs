@@ -17,6 +17,7 @@ public sealed class ConnectionStringTests
     [InlineData("n1,password=redis://a@b==", "n1:6100||redis://a@b==|False|0")]
     [InlineData("password=p,n1:7000", "n1:7000||p|False|0")]
     [InlineData("n1,password=p,n2:7000", "n1:6100 n2:7000||p|False|0")]
+    [InlineData("encode=%,n1,maxLeased=4,password=a%2C+%25%20", "n1:6100||a,+% |False|0")]
     [InlineData("redis://n1", "n1:6379|||False|0")]
     [InlineData(" REDISS://:p@n1:6100/ ", "n1:6100||p|True|0")]
     [InlineData("redis://a%3An:p%2C%40+%C3%A9@[::1]/15", "[::1]:6379|a:n|p,@+é|False|15")]
@@ -36,6 +37,7 @@ public sealed class ConnectionStringTests
     [InlineData("consistency=strong")]
     [InlineData("consistancy=one")]
     [InlineData("defaultDatabase=1024")]
+    [InlineData("keyPrefix=shop")]
     [InlineData("n9:61OO")]
     [InlineData("a b=c")]
     public void One_mistake_anywhere_is_refused(string mistake)

@@ -4,7 +4,7 @@ namespace KvStore.Client;
 /// Splits a connection string into endpoints and options. Any part of a malformed string may belong to a password, so
 /// no error quotes it, and only <c>host:port</c> counts as an endpoint after a password.
 /// <code>
-/// list = ( endpoint | option ) { "," ( endpoint | option ) }
+/// list = [ "encode=%," ] ( endpoint | option ) { "," ( endpoint | option ) }
 /// url  = scheme "://" [ user [ ":" password ] "@" ] endpoint { "," endpoint } [ "/" database ]
 ///        [ "?" option { "&amp;" option } ]
 /// unix = "unix://" [ user [ ":" password ] "@" ] absolute-path [ "?" option { "&amp;" option } ]
@@ -31,14 +31,18 @@ internal static class ConnectionString
 
     private static void ParseList(KvClientOptions options, NamedOptions named, string text)
     {
-        foreach (var part in text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
+        var parts = text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        // StackExchange.Redis 4 begins with this if a value has a comma, a percent sign or a space at an end.
+        var isEncoded = parts is [var first, ..] && first.Equals("encode=%", StringComparison.OrdinalIgnoreCase);
+        string Decode(string part) => isEncoded ? Uri.UnescapeDataString(part) : part;
+        foreach (var part in parts.Skip(isEncoded ? 1 : 0))
         {
             if (Cut(part, "=") is (var name, { } value))
-                named.Add(name.Trim(), value.Trim());
+                named.Add(name.Trim(), Decode(value.Trim()));
             else if (named.FollowsSecret)
-                AddEndpointAfterSecret(options, part);
+                AddEndpointAfterSecret(options, Decode(part));
             else
-                AddEndpoint(options, part, KvEndpoint.UsualPort);
+                AddEndpoint(options, Decode(part), KvEndpoint.UsualPort);
         }
         named.ApplyTo(options);
     }

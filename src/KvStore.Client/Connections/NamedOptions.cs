@@ -6,14 +6,16 @@ namespace KvStore.Client;
 internal sealed class NamedOptions
 {
     /// <summary>Options of StackExchange.Redis that have no counterpart here.</summary>
+    /// <remarks>Not <c>keyPrefix</c>, since ignoring it would use other keys.</remarks>
     private static readonly string[] Ignored =
     [
         "abortConnect", "allowAdmin", "channelPrefix", "checkCertificateRevocation", "configChannel",
-        "configCheckSeconds", "connectRetry", "defaults", "highIntegrity", "highPriorityThreads", "keepAlive",
-        "maintNotifications", "maintPostEventRelaxed", "maintRelaxedTimeout", "maintRelaxedWindowMax",
+        "configCheckSeconds", "connectMode", "connectRetry", "defaults", "highIntegrity", "highPriorityThreads",
+        "keepAlive", "maintMovingEndpointType", "maintNotifications", "maintPostEventRelaxed", "maintRelaxedTimeout",
+        "maintRelaxedWindowMax", "maxLeased", "maxReplicaFallbackLag", "maxReplicaLag", "maxReplySize",
         "preserveAsyncOrder", "protocol", "proxy", "resolveDns", "responseTimeout", "sentinelPassword", "sentinelUser",
-        "serviceName", "setlib", "sslProtocols", "tcpKeepAlive", "tiebreaker", "topologyRefreshSeconds", "tunnel",
-        "version", "writeBuffer",
+        "serviceName", "setlib", "sharedSubscriptionConnection", "sslProtocols", "tcpKeepAlive", "tiebreaker",
+        "topologyRefreshSeconds", "tunnel", "version", "writeBuffer",
     ];
 
     private static readonly string[] SignsOfSecret = ["pass", "pwd", "://"];
