@@ -2,7 +2,6 @@ using System.Buffers;
 using KvStore.Client;
 using KvStore.Core;
 using KvStore.Core.Backup;
-using KvStore.Core.Binary;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;

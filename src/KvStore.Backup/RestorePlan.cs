@@ -84,11 +84,11 @@ public sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Encod
     }
 
     /// <summary>Checks the format of a node, which might store members as strings, or refuse deletions.</summary>
-    /// <param name="limits">Its answer to <c>KVDATA IMPORT CHECK</c>; null if its release has none.</param>
+    /// <param name="limits">Its answer to <c>KVDATA IMPORT CHECK</c>.</param>
     /// <exception cref="BackupException">It is too old.</exception>
-    public static void CheckFormat(Reply? limits)
+    public static void CheckFormat(Reply limits)
     {
-        if (limits?.Find("backup-format")?.Integer is not >= BackupFormat.Version)
+        if (limits.Find("backup-format")?.Integer is not >= BackupFormat.Version)
             throw new BackupException("nothing was changed: the cluster is too old for this kv; upgrade it first");
     }
 

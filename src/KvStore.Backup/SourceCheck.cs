@@ -1,5 +1,4 @@
 using KvStore.Client;
-using KvStore.Core.Backup;
 
 namespace KvStore.Backup;
 

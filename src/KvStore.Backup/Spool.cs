@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.IO.Hashing;
 using KvStore.Core;
-using KvStore.Core.Backup;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;

@@ -2,7 +2,6 @@ using System.Globalization;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Modules;
-using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 

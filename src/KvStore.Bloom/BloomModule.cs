@@ -2,7 +2,6 @@ using KvStore.Commands.Execution;
 using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Modules;
-using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Bloom;
 

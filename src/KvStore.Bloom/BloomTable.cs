@@ -1,5 +1,4 @@
 using KvStore.Commands.Execution;
-using KvStore.Core.Replication.Messages;
 using static KvStore.Commands.Execution.CommandFlags;
 
 namespace KvStore.Bloom;

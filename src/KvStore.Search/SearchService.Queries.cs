@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Core.Replication.Consistency;
-using KvStore.Core.Replication.Messages;
 using KvStore.Protocol.Resp;
 using KvStore.Search.Aggregation;
 using KvStore.Search.Indexing;

@@ -1,5 +1,4 @@
 using KvStore.Commands.Execution;
-using KvStore.Core.Replication.Messages;
 using KvStore.TimeSeries.Queries;
 using KvStore.TimeSeries.Storage;
 using KvStore.TimeSeries.Writing;

@@ -91,7 +91,7 @@ public sealed class ReplicaLayoutTests
     private static string? NameOf(string[] path) => path switch
     {
         ["Replication"] => "Replica",
-        ["Replication", var idea, ..] => ValueFolders.Contains(path[^1]) ? Values : idea,
+        ["Replication", var idea, ..] => path.Any(ValueFolders.Contains) ? Values : idea,
         _ => null,
     };
 }

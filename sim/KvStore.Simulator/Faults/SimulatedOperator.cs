@@ -1,6 +1,5 @@
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Membership;
-using KvStore.Core.Replication.Messages;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Coverage;
 using KvStore.Simulator.Plans;

@@ -1,5 +1,4 @@
 using KvStore.Core.Replication.Context;
-using KvStore.Core.Replication.Messages;
 using KvStore.Node.Disk;
 using KvStore.Simulator.Disk;
 using KvStore.Simulator.Runtime;

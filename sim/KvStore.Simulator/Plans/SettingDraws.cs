@@ -1,7 +1,6 @@
 using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Context;
-using KvStore.Core.Replication.Messages;
 using KvStore.Simulator.Runtime;
 
 namespace KvStore.Simulator.Plans;

@@ -3,7 +3,6 @@ using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Settings;
 using KvStore.Commands.Views.Types;
-using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Core.Storage.Documents;
 

@@ -15,8 +15,9 @@ internal static class Sides
     {
         if (mine.Members.Count == 0 || theirs.Members.Count == 0 || mine.Overlaps(theirs))
             return null;
-        if (mine.HasMajority != theirs.HasMajority)
-            return theirs.HasMajority == true;
+        var (here, there) = (mine.HasMajority == true, theirs.HasMajority == true);
+        if (here != there)
+            return there;
         if (mine.Replicas.Count != theirs.Replicas.Count)
             return mine.Replicas.Count < theirs.Replicas.Count;
         // A cluster with an unreachable member admits nobody until that is downed.

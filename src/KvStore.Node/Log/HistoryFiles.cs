@@ -1,6 +1,5 @@
 using KvStore.Core;
 using KvStore.Core.Log;
-using KvStore.Node.Disk;
 using KvStore.Serving.Views;
 
 namespace KvStore.Node.Log;

@@ -1,7 +1,6 @@
 using KvStore.Core.Log;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.LogItems;
-using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 
 namespace KvStore.Node.Log;

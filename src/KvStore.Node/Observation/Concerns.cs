@@ -1,7 +1,5 @@
 using KvStore.Commands.Views.Health;
 using KvStore.Commands.Views.Shards;
-using KvStore.Core.Replication.Messages;
-using KvStore.Core.Replication.MutationStreams;
 
 namespace KvStore.Node.Observation;
 

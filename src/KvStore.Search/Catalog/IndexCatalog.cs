@@ -3,7 +3,6 @@ using KvStore.Commands.Execution;
 using KvStore.Core.Backup;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
-using KvStore.Search.Language;
 using KvStore.Search.Model;
 using KvStore.Serving.Forwarding.Caller.Splitting;
 using KvStore.Serving.Pipeline;

@@ -1,4 +1,3 @@
-using KvStore.Core.Replication.Messages;
 using KvStore.Search.Model;
 using KvStore.Search.Text;
 

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace KvStore.Search.Model;
 
 /// <summary>A parsed query. Parameters are substituted, escapes resolved and stop words removed.</summary>

@@ -1,4 +1,3 @@
-using KvStore.Core.Replication.Messages;
 using KvStore.Protocol.Resp;
 using KvStore.Search.Indexing;
 using KvStore.Search.Language;

@@ -1,5 +1,4 @@
 using System.Text;
-using KvStore.Core.Replication.Messages;
 using Lucene.Net.Tartarus.Snowball;
 using Lucene.Net.Tartarus.Snowball.Ext;
 

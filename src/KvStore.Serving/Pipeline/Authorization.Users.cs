@@ -1,7 +1,5 @@
-using System.Runtime.CompilerServices;
 using KvStore.Commands.Execution;
 using KvStore.Core.Replication;
-using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 using KvStore.Serving.Sessions;

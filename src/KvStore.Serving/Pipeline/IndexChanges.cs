@@ -1,5 +1,4 @@
 using KvStore.Commands.Execution;
-using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Serving.Pipeline;
 

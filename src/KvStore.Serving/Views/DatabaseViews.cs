@@ -1,7 +1,6 @@
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Shards;
 using KvStore.Core.Replication;
-using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Serving.Sessions;
 

@@ -3,7 +3,6 @@ using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Modules;
 using KvStore.Commands.Views.Types;
-using KvStore.Core.Replication.Messages;
 using static KvStore.Commands.Execution.CommandFlags;
 
 namespace KvStore.Sketches.Blocks;

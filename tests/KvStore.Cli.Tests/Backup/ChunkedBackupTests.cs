@@ -74,6 +74,7 @@ public sealed class ChunkedBackupTests : IDisposable
     [InlineData("--merge")]
     public async Task An_interrupted_restore_is_completed_by_the_next(string mode)
     {
+        await RefuseWholeKeysAsync();
         await AskAsync(_target, "SET k older");
         await AskAsync(_source, $"SETRANGE k 5000 {new string('v', 300_000)}");
         await RunAsync(_source, "backup", _folder);
@@ -92,6 +93,7 @@ public sealed class ChunkedBackupTests : IDisposable
     [InlineData("--merge", ExitCode.ErrorReply)]
     public async Task A_value_that_a_client_sets_during_a_restore_gets_no_further_chunks(string mode, int exitCode)
     {
+        await RefuseWholeKeysAsync();
         await AskAsync(_source, $"APPEND k {new string('v', 300_000)}");
         await RunAsync(_source, "backup", _folder);
         _target.OnBatch = () =>
@@ -121,6 +123,9 @@ public sealed class ChunkedBackupTests : IDisposable
         (await AskAsync(_source, "EXISTS k")).ShouldEndWith("0");
         (await AskAsync(_target, "EXISTS k")).ShouldEndWith("0");
     }
+
+    // A user without this permission restores a string part by part.
+    private async Task RefuseWholeKeysAsync() => await AskAsync(_target, "ACL SETUSER default -kvdata|mark");
 
     private static FakeNode Start(ulong id) => new(
         $"n{id}", new Replica(new ReplicaSettings { LongestBytes = (100, 8_000) }, new(id), id, $"n{id}"), null);

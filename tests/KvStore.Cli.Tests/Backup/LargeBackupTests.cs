@@ -9,8 +9,6 @@ using KvStore.Cli.Printing;
 using KvStore.Client;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
-using KvStore.Core.Replication.LogItems;
-using KvStore.Core.Replication.Messages;
 using KvStore.Migration;
 using KvStore.Migration.Connections;
 using KvStore.Migration.Export;

@@ -7,7 +7,6 @@ using KvStore.Cli.Backup;
 using KvStore.Cli.Printing;
 using KvStore.Client;
 using KvStore.Commands.Values;
-using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
 using KvStore.Migration.Connections;
 

@@ -1,7 +1,5 @@
 using KvStore.Cli.Errors;
-using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Membership;
-using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Cli.Tests.Backup;
 

@@ -3,7 +3,6 @@ using System.Buffers.Binary;
 using System.Text;
 using KvStore.Cli.Errors;
 using KvStore.Core.Backup;
-using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;

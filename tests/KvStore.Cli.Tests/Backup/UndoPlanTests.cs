@@ -5,7 +5,6 @@ using KvStore.Cli.Arguments;
 using KvStore.Cli.Backup;
 using KvStore.Cli.Printing;
 using KvStore.Client;
-using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
 using KvStore.Migration.Connections;
 

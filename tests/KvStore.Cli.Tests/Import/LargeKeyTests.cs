@@ -3,7 +3,7 @@ using KvStore.Migration.Import.Writing;
 
 namespace KvStore.Cli.Tests.Import;
 
-/// <summary>Imports into a cluster that cannot publish a key whole.</summary>
+/// <summary>Imports by a user who may not publish a key whole.</summary>
 public sealed class LargeKeyTests : IDisposable
 {
     private const long ExpiresAtMs = 4_102_444_800_000;
@@ -14,6 +14,8 @@ public sealed class LargeKeyTests : IDisposable
 
     private readonly StoreServer _server = new();
     private int _chunks;
+
+    public LargeKeyTests() => _server.Call("ACL", "SETUSER", "default", "-kvdata");
 
     public void Dispose() => _server.Dispose();
 
@@ -157,7 +159,7 @@ public sealed class LargeKeyTests : IDisposable
 
         (await _server.ImportAsync(List, "--replace")).ShouldBe(0, _server.Kv.Error);
 
-        _server.Kv.Error.ShouldMatch("replacing 'large' in place.*needs protocol 18");
+        _server.Kv.Error.ShouldMatch("replacing 'large' in place.*NOPERM");
         _server.Contents().ShouldBe([$"0 large list -1 [{Members}]"]);
     }
 

@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using System.Text;
 using KvStore.Client;
 using KvStore.Commands.Tests;
-using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
 using KvStore.Protocol.Resp;
 

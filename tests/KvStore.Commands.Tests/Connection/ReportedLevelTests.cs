@@ -1,10 +1,7 @@
 using System.Text;
 using KvStore.Commands.Sessions;
-using KvStore.Commands.Tests.Routing;
 using KvStore.Commands.Users;
 using KvStore.Core.Replication.Consistency;
-using KvStore.Core.Replication.Context;
-using KvStore.Core.Replication.Messages;
 using KvStore.Serving.Sessions;
 
 namespace KvStore.Commands.Tests.Connection;

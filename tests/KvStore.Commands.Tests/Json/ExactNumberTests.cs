@@ -1,5 +1,4 @@
 using System.Text;
-using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage.Documents;
 
 namespace KvStore.Commands.Tests.Json;

@@ -1,5 +1,4 @@
 using System.Text;
-using KvStore.Commands.Execution;
 using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Commands.Tests.Modules;

@@ -1,7 +1,5 @@
 using System.Globalization;
-using System.Text;
 using KvStore.Commands.Tests.Routing;
-using KvStore.Core.Storage;
 using KvStore.DataTypes.Streams.Storage;
 
 namespace KvStore.Commands.Tests.Streams;

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using KvStore.Core.Replication.Messages;
 using KvStore.EndToEnd.Tests.Processes;
 
 namespace KvStore.EndToEnd.Tests.Partitions;

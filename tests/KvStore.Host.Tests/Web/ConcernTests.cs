@@ -88,15 +88,10 @@ public sealed class ConcernTests
         Upkeep = new() { FreeDiskBytes = freeMb << 20 },
     }).Count.ShouldBe(problems);
 
-    [Theory]
-    [InlineData(14, "network; if it will not come back, run kv forget n3")]
-    [InlineData(15, "forgets it when")]
-    public void Automatic_forgetting_is_promised_only_once_its_protocol_is_active(byte active, string remedy) =>
-        Concerns.Of(Well with
-        {
-            Protocol = Well.Protocol with { Active = active },
-            Replication = Well.Replication with { Away = [new("n3", 1)] },
-        }).ShouldHaveSingleItem().ShouldContain(remedy);
+    [Fact]
+    public void The_remedy_for_an_absent_replica_says_that_the_voters_forget_it() =>
+        Concerns.Of(Well with { Replication = Well.Replication with { Away = [new("n3", 1)] } })
+            .ShouldHaveSingleItem().ShouldContain("forgets it when");
 
     [Theory]
     [InlineData(2000, null)]

@@ -1,5 +1,3 @@
-using KvStore.Commands.Tests.Routing;
-using KvStore.Core.Replication.Messages;
 using KvStore.Search.Text;
 
 namespace KvStore.Search.Tests.Queries;

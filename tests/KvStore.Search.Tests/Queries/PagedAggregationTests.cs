@@ -1,5 +1,4 @@
 using KvStore.Commands.Tests.Routing;
-using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Search.Tests.Queries;
 

@@ -1,6 +1,5 @@
 using KvStore.Core;
 using KvStore.Core.Replication;
-using KvStore.Core.Replication.Messages;
 using KvStore.Simulator.Cluster;
 using static KvStore.Simulator.Cluster.InstalledBuild;
 

@@ -2,7 +2,6 @@ using System.Text;
 using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views.Settings;
 using KvStore.Commands.Views.Types;
-using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Views.Modules;

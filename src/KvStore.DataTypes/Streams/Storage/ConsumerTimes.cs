@@ -1,8 +1,5 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
-using KvStore.Commands.Views;
-using KvStore.Core.Replication.Messages;
-using KvStore.Core.Storage;
 
 namespace KvStore.DataTypes.Streams.Storage;
 

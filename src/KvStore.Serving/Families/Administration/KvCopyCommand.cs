@@ -1,8 +1,6 @@
 using KvStore.Commands.Execution;
-using KvStore.Core;
 using KvStore.Core.Backup;
 using KvStore.Core.Replication.Backups;
-using KvStore.Core.Replication.Messages;
 using KvStore.Serving.Pipeline;
 
 namespace KvStore.Serving.Families.Administration;

@@ -8,7 +8,6 @@ using KvStore.Core.Replication.Writes;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 using KvStore.DataTypes.Json;
-using KvStore.DataTypes.Streams.Storage;
 using KvStore.Protocol.Resp;
 using KvStore.Serving.Pipeline;
 

@@ -2,7 +2,6 @@ using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Values;
 using KvStore.Commands.Views;
-using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Core.Storage.Runs;
 using KvStore.Protocol.Resp;

@@ -1,7 +1,6 @@
 using KvStore.Commands.Execution;
 using static KvStore.Commands.Execution.CommandFlags;
 using static KvStore.Commands.Execution.KeyPositions;
-using ProtocolVersion = KvStore.Core.Replication.Messages.ProtocolVersion;
 
 namespace KvStore.Serving.Families.Cluster;
 

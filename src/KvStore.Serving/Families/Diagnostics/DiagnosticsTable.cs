@@ -1,5 +1,4 @@
 using KvStore.Commands.Execution;
-using KvStore.Core.Replication.Messages;
 using KvStore.Serving.Families.Keys;
 using static KvStore.Commands.Execution.CommandFlags;
 using static KvStore.Commands.Execution.KeyPositions;

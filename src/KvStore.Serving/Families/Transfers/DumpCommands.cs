@@ -2,8 +2,6 @@ using KvStore.Commands.Execution;
 using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views.Types;
 using KvStore.Core.Storage;
-using KvStore.DataTypes.Json;
-using KvStore.DataTypes.Streams.Storage;
 using KvStore.Protocol.Resp;
 using KvStore.Serving.Pipeline;
 

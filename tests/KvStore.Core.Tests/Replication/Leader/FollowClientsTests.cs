@@ -1,6 +1,5 @@
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Leader;
-using KvStore.Core.Replication.Messages;
 using KvStore.Core.TestKit;
 
 namespace KvStore.Core.Tests.Replication.Leader;

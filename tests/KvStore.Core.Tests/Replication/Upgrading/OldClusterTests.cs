@@ -2,7 +2,6 @@ using KvStore.Core.Replication;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.TestKit;
-using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Tests.Replication.Upgrading;
 

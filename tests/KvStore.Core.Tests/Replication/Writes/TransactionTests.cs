@@ -1,6 +1,5 @@
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
-using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.TestKit;
 

@@ -15,9 +15,6 @@ namespace KvStore.Core.Replication.LogItems;
 /// </summary>
 internal static class FirstFormat
 {
-    /// <summary>The format that introduced storage keys.</summary>
-    public const int VersionWithHashes = 2;
-
     private const int Version = 1;
     private const int VersionWithExpiryEntries = 3;
     private const int VersionWithAllCollections = 4;
@@ -34,8 +31,7 @@ internal static class FirstFormat
         _ => item,
     };
 
-    /// <summary>The records with storage keys as names.</summary>
-    public static ReadOnlyMemory<byte> Convert(ReadOnlySpan<byte> records, IncarnationId origin, int format = Version)
+    private static ReadOnlyMemory<byte> Convert(ReadOnlySpan<byte> records, IncarnationId origin, int format)
     {
         var converted = new ArrayBufferWriter<byte>(records.Length + EntryRecord.MaxSize(0, 0));
         byte[] buffer = [];
