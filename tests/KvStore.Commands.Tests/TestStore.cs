@@ -6,7 +6,6 @@ using KvStore.Commands.Views;
 using KvStore.Commands.Views.Settings;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
-using KvStore.Core.Replication.Messages;
 using KvStore.Protocol.Resp;
 using KvStore.Serving.Dispatch;
 using KvStore.Serving.Messaging;

@@ -1,6 +1,5 @@
 using KvStore.Commands.Execution;
 using KvStore.Core.Replication;
-using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 using KvStore.Serving.Sessions;
 using KvStore.Serving.Views;

@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Text;
 using KvStore.Cli.Errors;
 using KvStore.Core.Backup;
-using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Cli.Tests.Backup;
 
