@@ -2,14 +2,14 @@
 
 # Each mode is a set of options of `kv-sim run`.
 safety_modes=(
-  "" --quorum --linearizable --leader "--leader --calm"
+  "" --quorum --linearizable --leader{," --calm"," --forgets"}
   "--resets "{--leader,--collections,"--groups --leader"}
   "--losses "{--leader,--collections,"--groups --leader","--groups --collections","--leader --forgets"}
   "--losses --leader "{--pipelines,--linearizable}
-  --recoveries{," --collections"," --groups"," --copies"," --copies --collections"}
+  --recoveries{," --collections"," --groups"," --wait-for-copy "{on,"on --collections",off}}
   "--damage "{--linearizable,--quorum,"--linearizable --collections"}
-  "--copies "{--leader,--collections,"--leader --forgets",--linearizable,--watch,"--modules --leader"}
-  "--copies "{"--groups --leader","--groups --collections","--cold --leader --bulk","--resets --leader"}
+  "--wait-for-copy on"{," --leader"," --collections"," --linearizable"," --watch"," --groups --leader"}
+  "--wait-for-copy off"{," --leader"," --collections"," --groups --leader"}
   --collections{," --calm"," --linearizable"," --linearizable --calm"}
   --groups{," --calm"," --quorum"," --linearizable"," --leader"," --leader --calm"}
   "--groups --collections"{," --calm"," --linearizable"}
@@ -25,7 +25,7 @@ safety_modes=(
   "--disasters "{--quorum,--linearizable}
   "--disasters --groups"{," --linearizable"," --collections"," --pins --leader"}
 )
-upgrade_modes=("--upgrades "{--forgets,"--leader --calm",--linearizable,--groups,"--leader --copies"})
+upgrade_modes=("--upgrades "{--forgets,"--leader --calm",--linearizable,--groups,--leader})
 
 # sweep OPTIONS MODE...: the plan of each failing seed is saved with the step's output.
 sweep() {

@@ -16,6 +16,7 @@ using KvStore.Node.Store;
 using KvStore.Serving.Pipeline;
 using KvStore.Serving.Pipeline.Blocking;
 using KvStore.Serving.Pipeline.Waits;
+using KvStore.Simulator.Plans;
 using KvStore.Simulator.Runtime;
 
 namespace KvStore.Simulator.Cluster;
@@ -76,7 +77,8 @@ internal sealed class NodeProcess
     public const string SystemName = "kv";
 
     /// <summary>No gateway, and few status reports: they are costly, and no simulated client reads them.</summary>
-    public static NodeSettings Defaults => new() { Gateway = null, StatusInterval = TimeSpan.FromSeconds(5) };
+    public static NodeSettings Defaults { get; } =
+        Shipped.Node with { Gateway = null, StatusInterval = TimeSpan.FromSeconds(5) };
 
     /// <summary>Whether it is alive.</summary>
     public Lifetime Lifetime { get; }

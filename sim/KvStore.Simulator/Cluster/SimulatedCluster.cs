@@ -143,7 +143,7 @@ internal sealed class SimulatedCluster
         // Without an operator, every start has the same seeds.
         if (_plan.Liveness is not null)
             (isFounder, seeds) = (machine.Index == 0, _machines.ConvertAll(AddressOf));
-        var config = ConfigurationFactory.ParseString(Configuration(machine, seeds)).WithFallback(s_reference);
+        var config = ConfigurationFactory.ParseString(Configuration(machine, seeds)).WithFallback(Shipped.Reference);
         if (_plan.HasUpgrades)
             machine.Build.Choose(machine, isOriginal: machine.Index < _plan.Nodes, _streams.Upgrades);
         var settings = machine.Settings ?? SettingsOf(machine);
@@ -258,8 +258,6 @@ internal sealed class SimulatedCluster
         foreach (var process in _ended.Concat(Running.Select(static m => m.Process!)))
             process.Dispose();
     }
-
-    private static readonly Config s_reference = ConfigurationFactory.ParseString(NodeSettings.Reference);
 
     // The first group, unless it has been removed.
     private string? FoundingGroup =>

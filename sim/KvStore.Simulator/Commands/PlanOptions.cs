@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using KvStore.Core.Replication.Consistency;
+using KvStore.Core.Replication.Context;
 using KvStore.Simulator.Plans;
 
 namespace KvStore.Simulator.Commands;
@@ -16,6 +17,7 @@ namespace KvStore.Simulator.Commands;
 // * --resets has handovers, resets of up to 400 ms, and up to 10 % loss on all links.
 // * --losses uses groups of two, three or five, all of them voters, with wait-for-majority. One node at a time freezes,
 //   or loses its links and dies, and returns with its disk or without it. Clients also use a bank and search indexes.
+//   At least half of the seeds have wait-for-copy = on.
 // * --groups has one to three nodes in each group.
 // * --chunks checks each place of a large string like a key. It does not combine with --collections.
 // * --bulk lowers the thresholds for runs, JSON patches and messages in parts.
@@ -76,11 +78,11 @@ internal sealed class PlanOptions
     private readonly Option<bool> _resets =
         new("--resets") { Description = "With --leader or --collections: only short resets, and loss on all links." };
 
-    private readonly Option<bool> _copies =
-        new("--copies") { Description = "Replies wait until a second node has logged their writes." };
+    private readonly Option<CopyMode?> _copyMode =
+        new("--wait-for-copy") { Description = "That setting, instead of its default.", HelpName = "on|off" };
 
     private readonly Option<bool> _losses =
-        new("--losses") { Description = "With --leader or --collections: --copies, and one failed node at a time." };
+        new("--losses") { Description = "With --leader or --collections: only one failed node at a time." };
 
     private readonly Option<bool> _recoveries =
         new("--recoveries") { Description = "Faults during takeovers, loads, merges, repairs and changes of voters." };
@@ -108,7 +110,7 @@ internal sealed class PlanOptions
     private Option<bool>[] Switches =>
     [
         _liveness, _groups, _pins, _disasters, _quorum, _linearizable, _leader, _collections, _chunks, _forgets, _calm,
-        _upgrades, _bulk, _pipelines, _overload, _resizes, _mishaps, _watch, _modules, _cold, _resets, _copies, _losses,
+        _upgrades, _bulk, _pipelines, _overload, _resizes, _mishaps, _watch, _modules, _cold, _resets, _losses,
         _recoveries, _damage, _databases,
     ];
 
@@ -122,6 +124,7 @@ internal sealed class PlanOptions
         }
         foreach (var option in Switches)
             command.Options.Add(option);
+        command.Options.Add(_copyMode);
         command.Validators.Add(result =>
         {
             if (Array.Find([_liveness, _overload], result.GetValue) is { } mode
@@ -136,12 +139,13 @@ internal sealed class PlanOptions
             if (Array.Find([_resets, _losses], result.GetValue) is { } ofLeader
                 && !result.GetValue(_leader) && !result.GetValue(_collections))
                 result.AddError($"{ofLeader.Name} needs --leader or --collections.");
+            if (result.GetValue(_losses) && result.GetResult(_copyMode) is not null)
+                result.AddError("--losses chooses wait-for-copy itself.");
             if (result.GetValue(_recoveries)
                 && Array.Find([_calm, _resets, _losses, _resizes, _mishaps, _upgrades], result.GetValue) is { } other)
                 result.AddError($"--recoveries has its own faults, and does not combine with {other.Name}.");
             var isStrong = result.GetValue(_quorum) || result.GetValue(_linearizable);
-            Option<bool>[] withDamage =
-                [_damage, _quorum, _linearizable, _collections, _chunks, _modules, _copies, _databases];
+            Option<bool>[] withDamage = [_damage, _quorum, _linearizable, _collections, _chunks, _modules, _databases];
             if (result.GetValue(_damage) && (!isStrong || Switches.Except(withDamage).Any(result.GetValue)))
                 result.AddError("--damage needs --quorum or --linearizable, and combines only with other workloads.");
             var hasModel = result.GetValue(_groups) || isStrong;
@@ -152,6 +156,33 @@ internal sealed class PlanOptions
 
     /// <summary>The plan of a seed, with what was asked for.</summary>
     public RunPlan Draw(ParseResult parsed, long seed)
+    {
+        var plan = DrawMode(parsed, seed);
+        return parsed.GetValue(_copyMode) is { } mode
+            ? plan with { Replica = plan.Replica with { CopyMode = mode } }
+            : plan;
+    }
+
+    /// <summary>What has to be said with a seed to have the same plan again.</summary>
+    public string Arguments(ParseResult parsed)
+    {
+        var arguments = new List<string>();
+        foreach (var option in Numbers)
+        {
+            if (parsed.GetValue(option) is { } value)
+                arguments.Add(string.Create(CultureInfo.InvariantCulture, $" {option.Name} {value}"));
+        }
+        foreach (var option in Switches)
+        {
+            if (parsed.GetValue(option))
+                arguments.Add($" {option.Name}");
+        }
+        if (parsed.GetValue(_copyMode) is { } mode)
+            arguments.Add($" {_copyMode.Name} {mode.ToString().ToLowerInvariant()}");
+        return string.Concat(arguments);
+    }
+
+    private RunPlan DrawMode(ParseResult parsed, long seed)
     {
         if (parsed.GetValue(_liveness))
             return LivenessGenerator.Draw(seed, parsed.GetValue(_groups));
@@ -183,7 +214,6 @@ internal sealed class PlanOptions
         plan = parsed.GetValue(_resets) ? BadLinksPlan.Of(plan) : plan;
         plan = parsed.GetValue(_recoveries) ? RecoveryPlan.Of(plan) : plan;
         plan = parsed.GetValue(_damage) ? DamagePlan.Of(plan) : plan;
-        plan = parsed.GetValue(_copies) ? OneCopyPlan.Of(plan) : plan;
         plan = parsed.GetValue(_losses) ? OneCopyPlan.WithLosses(plan, parsed.GetValue(_nodes)) : plan;
         plan = parsed.GetValue(_resizes) ? GrowthPlan.WithResizes(plan) : plan;
         plan = parsed.GetValue(_mishaps) ? GrowthPlan.WithMishap(plan) : plan;
@@ -201,23 +231,6 @@ internal sealed class PlanOptions
         plan = plan with { HasWatchers = parsed.GetValue(_watch) };
         plan = parsed.GetValue(_upgrades) ? UpgradePlan.Of(plan) : plan;
         return parsed.GetValue(_cold) ? ColdPlan.Of(plan) : plan;
-    }
-
-    /// <summary>What has to be said with a seed to have the same plan again.</summary>
-    public string Arguments(ParseResult parsed)
-    {
-        var arguments = new List<string>();
-        foreach (var option in Numbers)
-        {
-            if (parsed.GetValue(option) is { } value)
-                arguments.Add(string.Create(CultureInfo.InvariantCulture, $" {option.Name} {value}"));
-        }
-        foreach (var option in Switches)
-        {
-            if (parsed.GetValue(option))
-                arguments.Add($" {option.Name}");
-        }
-        return string.Concat(arguments);
     }
 
     private static void AtLeastOne(Option<int?> option) => option.Validators.Add(result =>

@@ -1,6 +1,5 @@
 using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Consistency;
-using KvStore.Core.Replication.Context;
 using KvStore.Simulator.Disk;
 using KvStore.Simulator.Network;
 
@@ -14,7 +13,7 @@ internal static class CalmPlan
     /// <summary>The same cluster and clients without faults. Disks keep their latency, which is no fault.</summary>
     public static RunPlan Of(RunPlan plan)
     {
-        var defaults = new ReplicaSettings();
+        var defaults = Shipped.Replica;
         var calm = plan with
         {
             IsCalm = true,

@@ -37,7 +37,7 @@ internal sealed record ColdPlan
     {
         var random = new Streams(plan.Seed).ColdPlan;
         var cold = new ColdPlan { Limits = [0, 1, 1, 1, 600, 5_000] };
-        var durability = plan.Durability ?? new() { Folder = "data", Fsync = FsyncPolicy.Always };
+        var durability = plan.Durability ?? Shipped.Durability with { Fsync = FsyncPolicy.Always };
         // The other runs promise answers in time.
         var hasFaults = !plan.IsCalm && !plan.HasOnlySingleLosses
             && !(plan.Workload.UsesLeader && LeaderPlan.HasFailoversAndMovesOnly(plan));

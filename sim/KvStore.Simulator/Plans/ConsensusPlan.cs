@@ -1,5 +1,4 @@
 using KvStore.Core.Replication.Consistency;
-using KvStore.Core.Replication.Context;
 using KvStore.Simulator.Runtime;
 
 namespace KvStore.Simulator.Plans;
@@ -25,7 +24,7 @@ internal static class ConsensusPlan
             HasDefaultLevels = false,
             HasRenewingClients = true,
         };
-        var timeoutMs = Math.Min((long)workload.Patience.TotalMilliseconds / 2, new ReplicaSettings().QuorumTimeoutMs);
+        var timeoutMs = Math.Min((long)workload.Patience.TotalMilliseconds / 2, Shipped.Replica.QuorumTimeoutMs);
         plan = plan with
         {
             Replica = plan.Replica with { LeastVoters = plan.GroupSize, QuorumTimeoutMs = timeoutMs },

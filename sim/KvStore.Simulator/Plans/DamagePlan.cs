@@ -1,4 +1,3 @@
-using KvStore.Node.Disk;
 using KvStore.Simulator.Runtime;
 
 namespace KvStore.Simulator.Plans;
@@ -29,7 +28,7 @@ internal static class DamagePlan
         {
             Nodes = nodes,
             Skews = [.. Enumerable.Range(0, nodes).Select(i => plan.Skews[i % plan.Skews.Count])],
-            Durability = (plan.Durability ?? new DurabilitySettings { Folder = "data" }) with
+            Durability = (plan.Durability ?? Shipped.Durability) with
             {
                 SegmentBytes = Pick(random, 16, 32, 128) * 1024,
             },

@@ -51,7 +51,7 @@ internal static class GroupPlan
             Nodes = groups * size,
             Skews = [.. Enumerable.Range(0, groups * size).Select(i => plan.Skews[i % plan.Skews.Count])],
             // In memory a small group soon loses everything, and little is promised from then on.
-            Durability = plan.Durability ?? (plan.Seed % 3 == 0 ? null : new() { Folder = "data" }),
+            Durability = plan.Durability ?? (plan.Seed % 3 == 0 ? null : Shipped.Durability),
             Faulty = faulty,
             Schedule = [.. plan.Schedule.Where(fault => fault.At < faulty)],
             Replica = plan.Replica with
@@ -60,7 +60,7 @@ internal static class GroupPlan
                 Eviction = EvictionPolicy.NoEviction,
                 MemoryLimitBytes = random.Next(3) == 0 ? plan.Replica.MemoryLimitBytes : 0,
                 LeastVoters = Math.Min(plan.Replica.LeastVoters, size),
-                Group = new()
+                Group = plan.Replica.Group with
                 {
                     MoveBytes = MoveBytes[random.Next(MoveBytes.Length)],
                     RebalancesAutomatically = random.Next(4) == 0,

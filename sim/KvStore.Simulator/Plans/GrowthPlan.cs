@@ -1,4 +1,3 @@
-using KvStore.Node.Disk;
 using KvStore.Simulator.Runtime;
 
 namespace KvStore.Simulator.Plans;
@@ -56,7 +55,7 @@ internal static class GrowthPlan
         Workload = plan.Workload with { HasRenewingClients = false },
         Replica = plan.Replica with { LeastVoters = 1 },
         Durability = plan.Durability
-            ?? new DurabilitySettings { Folder = "data", SegmentBytes = 128 * 1024, SnapshotAfterBytes = 256 * 1024 },
+            ?? Shipped.Durability with { SegmentBytes = 128 * 1024, SnapshotAfterBytes = 256 * 1024 },
     };
 
     private static bool KeepsNodesAndData(Fault fault) => fault.Kind

@@ -1,5 +1,4 @@
 using KvStore.Core.Replication.Consistency;
-using KvStore.Core.Replication.Context;
 using KvStore.Node.Disk;
 using KvStore.Simulator.Disk;
 using KvStore.Simulator.Network;
@@ -52,16 +51,14 @@ internal sealed class LivenessGenerator(long seed)
             Seed = seed,
             Nodes = groups * size,
             Groups = groups,
-            Replica = new()
+            Replica = Shipped.Replica with
             {
-                ForgetAfterMs = ReplicaSettings.WhenNeeded,
                 LeastVoters = waits ? size : Pick(1, size),
                 WaitsForMajority = waits,
                 MemoryLimitBytes = churns ? SmallLimitBytes : 0,
             },
-            Durability = new()
+            Durability = Shipped.Durability with
             {
-                Folder = "data",
                 Fsync = Pick(FsyncPolicy.Interval, FsyncPolicy.Interval, FsyncPolicy.Always),
                 SegmentBytes = (churns ? 256 : 32) * 1024,
                 SnapshotAfterBytes = (churns ? 512 : 64) * 1024,

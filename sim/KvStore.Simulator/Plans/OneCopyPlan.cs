@@ -5,7 +5,7 @@ using KvStore.Simulator.Runtime;
 
 namespace KvStore.Simulator.Plans;
 
-/// <summary>Sets <c>wait-for-copy</c> to on or auto.</summary>
+/// <summary>Plans in which one copy of each write must hide every fault from clients.</summary>
 internal static class OneCopyPlan
 {
     private const int FormedMs = 6_000;
@@ -16,14 +16,6 @@ internal static class OneCopyPlan
 
     /// <summary>The last loss is over before the faults end, which would mend its links.</summary>
     private const int LastLossMs = FaultyMs - 8_000;
-
-    /// <summary>Every other seed has auto, unless its checks need the copies of commands at level one.</summary>
-    public static RunPlan Of(RunPlan plan)
-    {
-        var needsAllCopies = plan.Workload.HasLevelOneCommands && (plan.HasOnlySingleLosses || plan.HasRecoveries);
-        var mode = needsAllCopies || plan.Seed % 2 == 0 ? CopyMode.On : CopyMode.Auto;
-        return plan with { Replica = plan.Replica with { CopyMode = mode } };
-    }
 
     /// <summary>The only faults are losses of one node at a time, in one or two groups.</summary>
     /// <param name="plan">A plan at level leader or above.</param>
@@ -44,7 +36,9 @@ internal static class OneCopyPlan
             var down = TimeSpan.FromMilliseconds(random.Next(1_000, 7_000));
             losses.Add(new(TimeSpan.FromMilliseconds(at), FaultKind.LoseNode, random.Next(64), 0, down, random.Next()));
         }
-        return Of(plan with
+        // Every other seed has on, and so do those with commands at level one, which have no copy under auto.
+        var waitsAlways = plan.Workload.HasLevelOneCommands || plan.Seed % 2 == 0;
+        return plan with
         {
             Groups = groups,
             Nodes = groups * size,
@@ -55,12 +49,13 @@ internal static class OneCopyPlan
             Schedule = losses.ConvertAll(loss => Vary(loss, plan.Replica.LeaderTimeoutMs, streams.Outages)),
             Replica = plan.Replica with
             {
+                CopyMode = waitsAlways ? CopyMode.On : plan.Replica.CopyMode,
                 WaitsForMajority = true,
                 LeastVoters = size,
                 MemoryLimitBytes = 0,
                 BacklogBytes = AmpleBacklogBytes,
                 // A shorter one asks for an error in place of a failover's pause.
-                QuorumTimeoutMs = new ReplicaSettings().QuorumTimeoutMs,
+                QuorumTimeoutMs = Shipped.Replica.QuorumTimeoutMs,
             },
             Workload = plan.Workload with
             {
@@ -70,7 +65,7 @@ internal static class OneCopyPlan
             },
             HasOnlySingleLosses = true,
             ReconnectsAfterLoss = true,
-        });
+        };
     }
 
     // Half of the freezes end about when the followers give up on their leader.

@@ -57,7 +57,7 @@ internal sealed record OverloadPlan
             Skews = [.. Enumerable.Repeat(TimeSpan.Zero, nodes)],
             Schedule = [.. plan.Schedule.Where(static fault => fault.Kind == FaultKind.Rebalance)],
             Durability = plan.Durability! with { SegmentBytes = 1 << 20, SnapshotAfterBytes = 1 << 20 },
-            Replica = new()
+            Replica = Shipped.Replica with
             {
                 LeastVoters = 3,
                 WaitsForMajority = true,

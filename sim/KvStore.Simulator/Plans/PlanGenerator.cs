@@ -83,7 +83,7 @@ internal sealed class PlanGenerator(long seed)
         };
     }
 
-    private ReplicaSettings Replica(WorkloadPlan workload) => new()
+    private ReplicaSettings Replica(WorkloadPlan workload) => Shipped.Replica with
     {
         // An empty keyspace takes some 283,000 bytes for what finds and digests entries. What a node evicts would look
         // to clients of one node as if another client deleted it.
@@ -99,12 +99,10 @@ internal sealed class PlanGenerator(long seed)
         AntiEntropyIntervalMs = _random.Next(4_000, 20_000),
         RepairPauseMs = Pick(0, 0, 50),
         TransferWindow = _random.Next(1, 6),
-        MaxDriftMs = 60_000,
     };
 
-    private DurabilitySettings Durability() => new()
+    private DurabilitySettings Durability() => Shipped.Durability with
     {
-        Folder = "data",
         Fsync = Pick(FsyncPolicy.Always, FsyncPolicy.Always, FsyncPolicy.Interval, FsyncPolicy.Never),
         FsyncInterval = TimeSpan.FromMilliseconds(_random.Next(50, 1_500)),
         SegmentBytes = Pick(32, 128, 512) * 1024,

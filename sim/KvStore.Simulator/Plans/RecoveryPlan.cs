@@ -1,4 +1,3 @@
-using KvStore.Node.Disk;
 using KvStore.Simulator.Runtime;
 
 namespace KvStore.Simulator.Plans;
@@ -43,10 +42,14 @@ internal static class RecoveryPlan
         {
             Nodes = nodes,
             Skews = [.. Enumerable.Range(0, nodes).Select(i => plan.Skews[i % plan.Skews.Count])],
-            Durability = plan.Durability ?? new DurabilitySettings { Folder = "data", SegmentBytes = 128 * 1024 },
+            Durability = plan.Durability ?? Shipped.Durability with { SegmentBytes = 128 * 1024 },
             // A load takes several round trips, and the voters forget a node that one episode cuts off.
             Workload = plan.Workload with { Keys = Math.Max(plan.Workload.Keys, 100), OneNode = false },
-            Replica = plan.Replica with { MemoryLimitBytes = 0, ForgetAfterMs = Pick(random, 0, 4_000, 4_000) },
+            Replica = plan.Replica with
+            {
+                MemoryLimitBytes = 0,
+                ForgetAfterMs = Pick(random, plan.Seed % 2 == 0 ? Shipped.Replica.ForgetAfterMs : 0, 4_000, 4_000),
+            },
         });
         var schedule = new List<Fault>();
         for (var atMs = FormedMs; atMs < FaultyMs; atMs += random.Next(6_000, 16_000))

@@ -11,7 +11,7 @@ internal static class ReturnPlan
     /// <summary>The voters forget a replica after 4 to 12 s of silence, and one partition outlasts that.</summary>
     public static RunPlan Of(RunPlan plan)
     {
-        if (plan.Replica.ForgetAfterMs > 0)
+        if (plan.Replica.ForgetAfterMs != Shipped.Replica.ForgetAfterMs)
             return plan;
         var random = new Streams(plan.Seed).Returns;
         random.Next();

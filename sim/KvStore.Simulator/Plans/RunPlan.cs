@@ -169,6 +169,10 @@ internal sealed record RunPlan
     [JsonIgnore]
     public bool HasCopies => Replica.CopyMode != CopyMode.Off;
 
+    /// <summary>True if the replies to all commands of its clients wait for a copy.</summary>
+    [JsonIgnore]
+    public bool CopiesAllCommands => Replica.CopyMode == CopyMode.On || (HasCopies && !Workload.HasLevelOneCommands);
+
     /// <summary>True if all commands at the surviving nodes must behave as on one node, whichever node fails.</summary>
     [JsonIgnore]
     public bool HidesLosses => HasOnlySingleLosses && !Workload.HasLocalCommands;

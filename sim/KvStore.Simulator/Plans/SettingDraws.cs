@@ -56,7 +56,7 @@ internal static class SettingDraws
     /// <summary>The other settings, and why no seed draws them.</summary>
     public static IReadOnlyList<(string Name, string Reason)> NotDrawn { get; } =
     [
-        ("kv.consistency.wait-for-copy", "--copies turns it on"),
+        ("kv.consistency.wait-for-copy", "--wait-for-copy sets it"),
         ("kv.cluster.start-alone", "it applies only without seeds"),
         ("kv.cluster.transport", "the simulated network replaces the transport"),
         ("kv.cluster.secret", "it belongs to the transport"),

@@ -37,9 +37,9 @@ namespace KvStore.Simulator.Runs;
 // 11. A session token is honoured on every node.
 // 12. A rebuilding replica's values are in a durable backup, unless its disk is replaced or damaged.
 // 13. A request to another node runs at most once, and at levels one and leader never after it was given up. Under
-//     faults, a plain write at the default levels may run again, but not after its reply. With --copies, so may a
-//     write that its lost leader has run beyond its boundary. A request to the leader runs
-//     after its client's earlier writes and before its later reads.
+//     faults, a plain write at the default levels may run again, but not after its reply. So may a write that its lost
+//     leader has run beyond its boundary. A request to the leader runs after its client's earlier writes and before its
+//     later reads.
 // 14. A node that is cut off answers within 3 s. If the leader's failure is the only fault, every node does. With
 //     groups, each command for another group may add 6 s, and nothing is promised during a move. Above leader, a node
 //     without enough voters may add the consistency timeout to each command.
@@ -95,14 +95,14 @@ namespace KvStore.Simulator.Runs;
 //     the count of cold bytes is exact.
 // 40. With --resets, at most one node of a group leads at any moment.
 // 41. With --losses, every write that a client was told of survives. The next leader has those of a lost leader, and no
-//     other write of that leader takes effect later. With --copies, a node that returns discards no such write.
+//     other write of that leader takes effect later. Under any faults, a node that returns discards no such write.
 // 42. A node never gives up a complete copy before it has another. Its folder keeps the old one during a load, and if
 //     it has to found a database, it does so on all of that copy. Only a damaged, replaced or full disk may take it.
 // 43. With --recoveries, a voter whose disk is intact gives up its vote only if the voters or an operator decide so.
 // 44. A node with a log founds a database on incomplete contents only on an operator's command, after it has said what
 //     is missing.
-// 45. With --recoveries --copies, a deposed leader's uncopied, unacknowledged writes never take effect, if the
-//     takeover has heard all other nodes, and their own node has not served them alone.
+// 45. With --recoveries, a deposed leader's uncopied, unacknowledged writes never take effect, if all commands wait for
+//     a copy, the takeover has heard all other nodes, and their own node has not served them alone.
 // 46. With --losses, each command at a node that has not failed gets one reply, and no error of the cluster. Invariants
 //     5, 15, 16, 25 and 26 hold for those commands, also at the default levels unless kv.consistency.local is set.
 // 47. With --losses, the survivors show each search index as its last acknowledged create, drop or flush left it. Such

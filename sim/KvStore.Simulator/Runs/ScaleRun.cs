@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Text;
 using KvStore.Client;
-using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Sharding;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Disk;
@@ -68,7 +67,7 @@ internal sealed class ScaleRun
         Seed = 1,
         Nodes = groups * GroupSize,
         Groups = groups,
-        Replica = new ReplicaSettings(),
+        Replica = Shipped.Replica,
         StableAfter = TimeSpan.FromSeconds(10),
         Faulty = TimeSpan.Zero,
         Links = LinkFaults.None,

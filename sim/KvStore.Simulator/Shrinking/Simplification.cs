@@ -1,4 +1,3 @@
-using KvStore.Core.Replication.Context;
 using KvStore.Simulator.Disk;
 using KvStore.Simulator.Network;
 using KvStore.Simulator.Plans;
@@ -71,9 +70,7 @@ internal sealed record Simplification(string Name, Func<RunPlan, RunPlan?> Apply
                 : null),
         new(
             "settings of replicas",
-            static plan => plan.Replica != new ReplicaSettings()
-                ? plan with { Replica = new ReplicaSettings() }
-                : null),
+            static plan => plan.Replica != Shipped.Replica ? plan with { Replica = Shipped.Replica } : null),
         new(
             "operations",
             static plan => plan.Workload.Think < TimeSpan.FromSeconds(1)

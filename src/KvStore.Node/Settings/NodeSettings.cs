@@ -61,8 +61,7 @@ public sealed record NodeSettings
     public ImportSettings Import { get; init; } = new();
 
     /// <summary>The replica's bounds; <c>kv.node.name</c> and <c>kv.replication</c>.</summary>
-    public ReplicaSettings Replica { get; init; } =
-        new() { ForgetAfterMs = ReplicaSettings.WhenNeeded, CopyMode = CopyMode.Auto };
+    public ReplicaSettings Replica { get; init; } = new();
 
     /// <summary>True if <c>kv.group</c> or a role names the group. Otherwise the data folder may.</summary>
     public bool NamesGroup { get; init; }

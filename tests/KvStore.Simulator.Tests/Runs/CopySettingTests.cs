@@ -13,7 +13,7 @@ public sealed class CopySettingTests
         var (odd, other) = (stage.Followers[0], stage.Leader);
         ReplicaOf(odd).CopyWait.Mode = CopyMode.On;
         stage.Ask(odd, "INFO doctor").ShouldContain("kv.consistency.wait-for-copy:yes\r\n");
-        stage.Ask(other, "INFO doctor").ShouldContain("kv.consistency.wait-for-copy:no\r\n");
+        stage.Ask(other, "INFO doctor").ShouldContain("kv.consistency.wait-for-copy:auto\r\n");
 
         stage.Ask(odd, "CONFIG SET wait-for-copy yes").ShouldBe("OK");
         stage.Run(seconds: 1);

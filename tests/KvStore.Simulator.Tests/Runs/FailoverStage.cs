@@ -10,7 +10,6 @@ internal sealed class FailoverStage : IDisposable
     {
         Nodes = new(nodes) { Levels = new(ConsistencyLevel.One, ConsistencyLevel.One, ConsistencyLevel.Leader) };
         (Leader, Followers) = (Nodes.Leader, Nodes.Followers);
-        Nodes.Ask(Leader, "CONFIG SET wait-for-copy auto").ShouldBe("OK");
         // A link needs a round trip before it carries a write.
         foreach (var follower in Followers)
             Nodes.Ask(follower, "INCR warm");

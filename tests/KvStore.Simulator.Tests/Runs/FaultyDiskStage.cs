@@ -1,6 +1,7 @@
 using System.Text;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.Context;
 using KvStore.Node.Disk;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Disk;
@@ -19,21 +20,21 @@ internal sealed class FaultyDiskStage : IDisposable
     private long _connections;
 
     public FaultyDiskStage(
-        int nodes, FsyncPolicy fsync = FsyncPolicy.Interval, long forgetAfterMs = 0, long valuesInMemoryBytes = 0,
-        long segmentBytes = 512 * 1024)
+        int nodes, FsyncPolicy fsync = FsyncPolicy.Interval, long forgetAfterMs = ReplicaSettings.WhenNeeded,
+        long valuesInMemoryBytes = 0, long segmentBytes = 512 * 1024)
     {
         SynchronizationContext.SetSynchronizationContext(new QueueContext(_queue));
         var plan = PlanGenerator.Draw(1) with
         {
             Nodes = nodes,
-            Replica = new()
+            Replica = Shipped.Replica with
             {
                 Durable = true,
                 LeastVoters = nodes,
                 ForgetAfterMs = forgetAfterMs,
                 ValuesInMemoryBytes = valuesInMemoryBytes,
             },
-            Durability = new() { Folder = "data", Fsync = fsync, SegmentBytes = segmentBytes },
+            Durability = Shipped.Durability with { Fsync = fsync, SegmentBytes = segmentBytes },
             Skews = new TimeSpan[nodes],
             Schedule = [],
             Disks = DiskFaults.None,

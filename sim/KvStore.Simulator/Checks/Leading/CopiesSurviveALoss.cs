@@ -50,7 +50,7 @@ internal sealed class CopiesSurviveALoss(RunView view) : Invariant(view)
         // A plain write that ran again is in two mutations, of which either may be lost.
         var mayRepeat = View.Plan is { HidesLosses: false, Workload.RepeatsPlainWrites: true };
         // Under auto, a read at level one waits for nothing. Nor does any read at a node that refuses writes.
-        var mayReadDirty = View.Plan is { Replica.WaitsForCopy: false, Workload.HasLevelOneCommands: true }
+        var mayReadDirty = !View.Plan.CopiesAllCommands
             || View.Cluster.Machines[operation.Machine].Process?.Replica?.CopyWait.State == CopyState.Refusing;
         var values = mayRepeat ? [] : Writes.Done(operation).Concat(mayReadDirty ? [] : Reads.Of(operation));
         foreach (var (_, value) in values)

@@ -27,7 +27,7 @@ internal sealed class UncopiedWritesStayLost(RunView view) : Invariant(view)
 
     public override string Name => "uncopied writes stay lost";
 
-    public override bool Applies => View.Plan is { HasRecoveries: true, HasCopies: true };
+    public override bool Applies => View.Plan is { HasRecoveries: true, CopiesAllCommands: true };
 
     public override void OnEnding(Machine machine)
     {

@@ -117,15 +117,8 @@ public sealed record ReplicaSettings
     /// </summary>
     public long FollowClientsMs { get; init; } = UsualFollowClientsMs;
 
-    /// <summary>Whether <see cref="CopyMode"/> is on. False turns it off.</summary>
-    public bool WaitsForCopy
-    {
-        get => CopyMode == CopyMode.On;
-        init => CopyMode = value ? CopyMode.On : CopyMode.Off;
-    }
-
     /// <summary><c>kv.consistency.wait-for-copy</c>: the first value of <see cref="CopyWait.Mode"/>.</summary>
-    public CopyMode CopyMode { get; init; }
+    public CopyMode CopyMode { get; init; } = CopyMode.Auto;
 
     /// <summary>The share of the load that counts as nearly all.</summary>
     public int FollowClientsPercent { get; init; } = 90;
@@ -201,7 +194,7 @@ public sealed record ReplicaSettings
     /// The silence after which this voter agrees to forget a replica. With 0 it never agrees, for any reason;
     /// <c>kv.replication.forget-after</c>.
     /// </summary>
-    public long ForgetAfterMs { get; init; }
+    public long ForgetAfterMs { get; init; } = WhenNeeded;
 
     /// <summary>
     /// Whether a replica that the voters forgot merges its unreplicated writes, or only sets them aside;
