@@ -85,6 +85,9 @@ internal sealed partial class ChaosRun
                 var covered = (int)Math.Min(applied.Number, int.MaxValue);
                 foreach (var written in _published.GetValueOrDefault(origin, []).Take(covered))
                 {
+                    // A receipt, such as the voters' decision to forget a replica, is no entry of the keyspace.
+                    if (written.Kind == RecordKind.Receipt)
+                        continue;
                     if (written.Kind == RecordKind.Flush)
                         Invariant.Holds(
                             flushes.Covers(written.Flush),
