@@ -25,6 +25,13 @@ internal sealed partial class ReplicaCluster
         return cluster;
     }
 
+    /// <summary>Turns <c>wait-for-copy</c> off, so that writes have no receipts and failovers no boundaries.</summary>
+    public void TurnCopiesOff()
+    {
+        foreach (var replica in Replicas)
+            replica.CopyWait.Mode = CopyMode.Off;
+    }
+
     /// <summary>An entry that came by no stream: nothing but a comparison finds it.</summary>
     public static void Plant(Replica replica, string key, string value, int above) =>
         Plant(replica, Encoding.UTF8.GetBytes(key), value, above);

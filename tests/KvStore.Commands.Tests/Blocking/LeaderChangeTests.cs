@@ -81,6 +81,7 @@ public sealed class LeaderChangeTests : IDisposable
     [InlineData("ZADD q 1 a 2 b", "BZPOPMIN q 0", "ZCARD q")]
     public void A_pop_whose_leader_falls_silent_is_not_run_again(string push, string pop, string count)
     {
+        Network.TurnCopiesOff();
         _cluster.Send(1, push);
         Network.Loses = static (_, _, message) => IsReply(message);
         var waiter = _cluster.Send(1, pop);
@@ -96,6 +97,7 @@ public sealed class LeaderChangeTests : IDisposable
     [Fact]
     public void A_pop_of_a_crashed_leader_is_delivered_if_its_reply_arrived()
     {
+        Network.TurnCopiesOff();
         var waiter = _cluster.Send(2, "BLPOP q 0");
         PushAndCrash(static message => message is Mutations);
         waiter.Replies.ShouldBe("q a");
@@ -108,6 +110,7 @@ public sealed class LeaderChangeTests : IDisposable
     [InlineData(2, "BLMPOP 0 2 other q LEFT")]
     public void A_waiter_that_a_crashed_leader_has_served_unseen_gets_an_error(int node, string pop)
     {
+        Network.TurnCopiesOff();
         var (served, other) = (_cluster.Send(node, pop), _cluster.Send(node, "BLPOP idle 0"));
         PushAndCrash(message => HasPopped && IsReply(message));
         _cluster.Ask(1, "LLEN q").ShouldBe("0");
@@ -176,6 +179,7 @@ public sealed class LeaderChangeTests : IDisposable
     [Fact]
     public void A_pop_is_delivered_although_the_gateway_stays_behind_a_live_leader()
     {
+        Network.TurnCopiesOff();
         var waiter = _cluster.Send(1, "BLPOP q 0");
         Network.Loses = static (_, _, message) => message is Mutations or BackfillEnd;
         _cluster.Send(0, "RPUSH q a");

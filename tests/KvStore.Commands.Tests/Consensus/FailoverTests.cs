@@ -131,6 +131,7 @@ public sealed class FailoverTests : RoundSpec
     [Fact]
     public void A_leader_whose_round_was_overtaken_does_not_send_its_replies()
     {
+        Nodes.Net.TurnCopiesOff();
         var own = Connect("n1");
         Isolate("n1");
         own.Begin("INCR n");

@@ -187,6 +187,7 @@ public sealed class ForwardedCommandTests : IDisposable
     [Fact]
     public void Commands_in_flight_when_the_leader_dies_get_an_error_each_and_the_next_one_runs()
     {
+        _nodes.Cluster.TurnCopiesOff();
         _nodes.Lines(_nodes.Other, "INCR linked");
         _nodes.Cluster.Crash(Leader.Replica);
 
@@ -198,6 +199,7 @@ public sealed class ForwardedCommandTests : IDisposable
     [Fact]
     public void A_transaction_with_an_unknown_outcome_is_not_reported_as_discarded()
     {
+        _nodes.Cluster.TurnCopiesOff();
         _nodes.Lines(Follower, "INCR linked");
         _nodes.Cluster.Crash(Leader.Replica);
 

@@ -76,6 +76,7 @@ public sealed class LeaderFailureTests : IDisposable
     [Fact]
     public void A_transaction_that_only_publishes_is_not_sent_again()
     {
+        _nodes.Net.TurnCopiesOff();
         _client.Lines("WATCH k");
         _nodes.Net.Crash(_nodes["n1"].Replica);
         _client.Lines("MULTI", "PUBLISH c m", "EXEC").ShouldStartWith("OK QUEUED ERR TIMEOUT");
@@ -93,6 +94,7 @@ public sealed class LeaderFailureTests : IDisposable
     [Fact]
     public void A_write_whose_mutation_is_lost_with_the_leader_is_not_acknowledged()
     {
+        _nodes.Net.TurnCopiesOff();
         _nodes.Net.Loses = static (_, _, message) => message is Mutations;
         _client.Begin("INCR n");
         _nodes.Run(100);

@@ -12,7 +12,11 @@ public sealed class FallbackTests : IDisposable
     private readonly TestGroups _nodes = TestGroups.OfDefaultGroup("n1", "n2", "n3");
     private readonly TestClient _client;
 
-    public FallbackTests() => (_client = _nodes.Connect("n3")).Lines("SET k old");
+    public FallbackTests()
+    {
+        _nodes.Net.TurnCopiesOff();
+        (_client = _nodes.Connect("n3")).Lines("SET k old");
+    }
 
     private Replica Leader => _nodes["n1"].Replica;
 
@@ -194,6 +198,7 @@ public sealed class FallbackTests : IDisposable
     public void Commands_on_several_groups_work_without_the_leader_of_either(string leader)
     {
         using var groups = new TestGroups(replicas: 3);
+        groups.Net.TurnCopiesOff();
         var (client, near, far) = (groups.Connect("g1-2"), groups.KeyOf("g1"), groups.KeyOf("g2"));
         var (own, cut) = (groups["g1-2"].Replica.Incarnation, groups[leader].Replica.Incarnation);
         client.Lines($"MSET {near} 1 {far} 1");

@@ -37,6 +37,7 @@ public sealed class PartialPartitionTests
     public void A_request_does_not_stay_at_a_former_leader_whose_link_carries_only_heartbeats()
     {
         using var nodes = TestGroups.OfDefaultGroup("n1", "n2", "n3");
+        nodes.Net.TurnCopiesOff();
         var (client, sick) = (nodes.Connect("n3"), nodes["n1"].Replica.Incarnation);
         client.Lines("INCR n");
         nodes.Run(2_000);

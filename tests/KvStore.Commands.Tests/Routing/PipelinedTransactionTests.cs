@@ -92,10 +92,14 @@ public sealed class PipelinedTransactionTests : PipelinedTransactionSpec
     }
 
     [Theory]
-    [InlineData(Default, "^(OK QUEUED ERR TIMEOUT [^A-Z]*){3}OK QUEUED 3$")]
-    [InlineData("linearizable", "^OK QUEUED 1  OK QUEUED 2  OK QUEUED 3  OK QUEUED 3$")]
-    public void No_transaction_runs_again_when_the_replies_die_with_the_leader(string level, string replies)
+    [InlineData(Default, false, "^(OK QUEUED ERR TIMEOUT [^A-Z]*){3}OK QUEUED 3$")]
+    [InlineData(Default, true, "^OK QUEUED 1  OK QUEUED 2  OK QUEUED 3  OK QUEUED 3$")]
+    [InlineData("linearizable", true, "^OK QUEUED 1  OK QUEUED 2  OK QUEUED 3  OK QUEUED 3$")]
+    public void No_transaction_runs_again_when_the_replies_die_with_the_leader(
+        string level, bool hasCopies, string replies)
     {
+        if (!hasCopies)
+            Nodes.Net.TurnCopiesOff();
         var client = Connect(level: level);
 
         CrashBeforeReplying(client, [.. Repeat(Increment, 3), "MULTI", "GET n", "EXEC"]).ShouldMatch(replies);
@@ -106,6 +110,7 @@ public sealed class PipelinedTransactionTests : PipelinedTransactionSpec
     [Fact]
     public void A_transaction_after_a_delete_does_not_run_again()
     {
+        Nodes.Net.TurnCopiesOff();
         var client = Connect();
 
         CrashBeforeReplying(client, Repeat($"DEL linked; {Increment}", 1)).ShouldContain("QUEUED ERR TIMEOUT");

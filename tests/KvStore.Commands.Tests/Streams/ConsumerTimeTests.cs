@@ -100,6 +100,7 @@ public sealed class ConsumerTimeTests : IDisposable
     [Fact]
     public void A_consumer_that_keeps_polling_writes_once_a_second()
     {
+        _nodes.Net.TurnCopiesOff();
         var (startMs, first) = (_nodes.Net.NowMs, _nodes.Cluster["n1"].Status.LastNumber);
 
         while (_nodes.Net.NowMs < startMs + 5_000)

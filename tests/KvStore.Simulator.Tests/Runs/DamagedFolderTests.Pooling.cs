@@ -1,6 +1,7 @@
 using System.Text;
 using KvStore.Core.Log;
 using KvStore.Core.Storage;
+using KvStore.Core.Versioning;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Disk;
 using static KvStore.Simulator.Tests.Runs.FaultyDiskStage;
@@ -98,7 +99,10 @@ public sealed partial class DamagedFolderTests
 
         stage.RunUntil(() => HasRegainedVote(n1) || HasRegainedVote(n2));
         var first = ReplicaOf(HasRegainedVote(n1) ? n1 : n2);
-        first.Quorum.Tail.Promised.ShouldBe(new(promised.Clock + 1, first.Incarnation));
+        // The laggard leads meanwhile, and its newer term may have arrived.
+        VersionStamp[] known = [promised, ReplicaOf(n3).Quorum.Tail.Promised];
+        known.Select(term => new VersionStamp(term.Clock + 1, first.Incarnation))
+            .ShouldContain(first.Quorum.Tail.Promised);
         stage.Run(seconds: 10);
         stage.Ask(n3, Linearizable, "EXISTS a b c").ShouldBe("3");
         stage.Ask(n3, "CONSISTENCY all", "INCR c").ShouldBe("4");

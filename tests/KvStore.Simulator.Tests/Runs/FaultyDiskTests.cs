@@ -118,16 +118,21 @@ public sealed class FaultyDiskTests
         refused.ShouldStartWith("MISCONF");
     }
 
-    [Fact]
-    public void A_reply_does_not_wait_for_a_write_that_the_leader_cannot_log()
+    // Under auto the request is repeated at the next leader, so it waits for the takeover.
+    [Theory]
+    [InlineData("auto", 1.5)]
+    [InlineData("no", 1)]
+    public void A_reply_does_not_wait_for_a_write_that_the_leader_cannot_log(string waitForCopy, double seconds)
     {
         using var stage = new FaultyDiskStage(3);
+        stage.Ask(stage.Leader, $"CONFIG SET wait-for-copy {waitForCopy}").ShouldBe("OK");
+        stage.Run(seconds: 1);
         stage.Leader.Disk!.Capacity = stage.Leader.Disk.UsedBytes;
 
         stage.Ask(stage.Followers[0], "CONSISTENCY WRITE leader", $"APPEND large {new string('x', 600_000)}")
             .ShouldContain("have been applied");
 
-        stage.LongestWait.ShouldBeLessThan(1);
+        stage.LongestWait.ShouldBeLessThan(seconds);
     }
 
     [Fact]

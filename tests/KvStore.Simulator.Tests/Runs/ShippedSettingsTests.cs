@@ -30,7 +30,7 @@ public sealed class ShippedSettingsTests
     public void An_option_chooses_another_value(string options, CopyMode mode) =>
         Plans(options).ShouldAllBe(plan => plan.Replica.CopyMode == mode);
 
-    // A setting that is drawn from a few values has its default among them, so only ranges are listed.
+    // These sizes and times are scaled down, so that short runs reach them.
     [Fact]
     public void Without_options_only_scaled_settings_never_have_their_default()
     {
@@ -38,7 +38,7 @@ public sealed class ShippedSettingsTests
 
         NeverDefault(Product.Replica, plans.Select(static plan => plan.Replica)).ShouldBe(
             [
-                "MessageBytes", "BacklogBytes", "BackfillBytes", "RequestTimeoutMs", "SilenceMs",
+                "MessageBytes", "BacklogBytes", "BackfillBytes", "RequestTimeoutMs", "SilenceMs", "StepDelayMs",
                 "AntiEntropyIntervalMs",
             ],
             ignoreOrder: true);
