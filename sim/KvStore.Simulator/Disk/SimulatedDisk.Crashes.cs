@@ -88,7 +88,7 @@ internal sealed partial class SimulatedDisk
             foreach (var step in steps.Take(count))
                 step();
         }
-        catch (IOException)
+        catch (Exception failure) when (failure is IOException or ObjectDisposedException)
         {
             // It would have failed, and no process is left to be told.
             return;
