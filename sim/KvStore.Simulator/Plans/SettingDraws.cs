@@ -51,7 +51,7 @@ internal static class SettingDraws
     /// <summary>The other settings, and why no seed draws them.</summary>
     public static IReadOnlyList<(string Name, string Reason)> NotDrawn { get; } =
     [
-        ("kv.consistency.wait-for-copy", "--copies turns it on"),
+        ("kv.consistency.wait-for-copy", "--wait-for-copy sets it"),
         ("kv.cluster.protocol-limit", "there is no older protocol to hold"),
         ("kv.cluster.start-alone", "it applies only without seeds"),
         ("kv.cluster.transport", "the simulated network replaces the transport"),
