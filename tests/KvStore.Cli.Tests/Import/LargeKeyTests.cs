@@ -15,7 +15,7 @@ public sealed class LargeKeyTests : IDisposable
     private readonly StoreServer _server = new();
     private int _chunks;
 
-    public LargeKeyTests() => _server.Call("ACL", "SETUSER", "default", "-kvdata");
+    public LargeKeyTests() => _server.Intercept = RefuseMark;
 
     public void Dispose() => _server.Dispose();
 
@@ -79,7 +79,7 @@ public sealed class LargeKeyTests : IDisposable
     [InlineData("PERSIST", "-NOLEADER not now\r\n", "NOLEADER")]
     public async Task A_lost_or_refused_command_fails_and_leaves_no_part(string command, string reply, string error)
     {
-        _server.Intercept = words => words[0] == command && ++_chunks == 1 ? reply : null;
+        _server.Intercept = words => words[0] == command && ++_chunks == 1 ? reply : RefuseMark(words);
 
         (await _server.ImportAsync(List)).ShouldBe(1);
 
@@ -171,6 +171,9 @@ public sealed class LargeKeyTests : IDisposable
         var counters = new StreamCounters(ids.Last(), lastId + 1, default);
         return StreamPayload.Of([.. ids.Select(id => (id, fields))], counters, []).ToArray();
     }
+
+    private static string? RefuseMark(string[] words) =>
+        words is ["KVDATA", "MARK"] ? "-NOPERM no permission for 'kvdata|mark'\r\n" : null;
 
     private async Task InterruptAsync(string input, string command)
     {

@@ -73,11 +73,14 @@ public sealed class JournalFaultSpecs(JournalCluster shared)
     }
 
     [Fact]
-    public async Task A_mistake_in_the_connection_string_is_a_warning_in_the_log_of_Akka()
+    public void A_mistake_in_the_connection_string_is_an_error_in_the_log_of_Akka()
     {
-        var setting = $"connection-string = \"{shared.Cluster.ConnectionString},syncTimeout=5s\"";
-        using var kit = new JournalKit(_kv, "mistake:", setting);
-        await kit.EventFilter.Warning(contains: "syncTimeout").ExpectOneAsync(() => kit.WriteAsync("a", 1, "x"));
+        using var kit = new JournalKit(_kv, "mistake:", "connection-string = \"localhost,syncTimeout=5s\"");
+        kit.Sys.EventStream.Subscribe(kit.TestActor, typeof(Akka.Event.Error));
+
+        _ = kit.Journal;
+
+        kit.ExpectMsg<Akka.Event.Error>(Patience).Cause.ToString().ShouldContain("syncTimeout");
     }
 
     [Fact]
