@@ -6,7 +6,7 @@ namespace KvStore.Migration.Connections;
 /// <summary>Finds how many databases a node has. It uses SELECT, because CONFIG is often denied or disabled.</summary>
 internal static class DatabaseCount
 {
-    private static readonly string[] Absences = ["out of range", "needs protocol", "not allowed in cluster mode"];
+    private static readonly string[] Absences = ["out of range", "not allowed in cluster mode"];
 
     /// <summary>Returns the number, and leaves database 0 selected, as it must be before.</summary>
     public static async Task<int> CountDatabasesAsync(this NodeConnection connection)
@@ -42,12 +42,9 @@ internal static class DatabaseCount
     private static async Task<bool> HasAsync(NodeConnection connection, int database)
     {
         var reply = await connection.SendAsync("SELECT", $"{database}");
-        if (!reply.IsError)
-        {
-            // It can be selected before the cluster's protocol allows its keys.
-            reply = await connection.SendAsync("DBSIZE");
-            await SelectFirstAsync(connection);
-        }
-        return !reply.IsError || !Array.Exists(Absences, text => $"{reply}".Contains(text, StringComparison.Ordinal));
+        if (reply.IsError)
+            return !Array.Exists(Absences, text => $"{reply}".Contains(text, StringComparison.Ordinal));
+        await SelectFirstAsync(connection);
+        return true;
     }
 }

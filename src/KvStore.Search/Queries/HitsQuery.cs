@@ -4,7 +4,7 @@ using KvStore.Search.Model;
 namespace KvStore.Search.Queries;
 
 /// <summary>
-/// FT.SEARCH, and FT.AGGREGATE between nodes before protocol 17. Each group sends all of its hits at once.
+/// The hits of FT.SEARCH, which each group sends all at once. The parts of FT.AGGREGATE have the same format.
 /// Texts have <see cref="BinaryWriter"/>'s format, and a flag if they are optional.
 /// <code>
 ///   part  total 8, count 4, hits

@@ -177,8 +177,7 @@ internal sealed class WatchesMissNothing : Invariant
     {
         mirror.Last = reply.IsError ? reply.ToString().Split(' ')[0] : reply.Items[1].Value.ToString();
         View.Coverage.Hit($"watch reply: {mirror.Last}");
-        if (mirror.Last == "ERR" && !reply.ToString().Contains("may or may not", StringComparison.Ordinal)
-            && !reply.ToString().Contains("needs protocol", StringComparison.Ordinal))
+        if (mirror.Last == "ERR" && !reply.ToString().Contains("may or may not", StringComparison.Ordinal))
             Fail($"KVWATCH failed: {reply}");
         if (mirror.Last is "NOHISTORY" or "FLUSHED")
         {

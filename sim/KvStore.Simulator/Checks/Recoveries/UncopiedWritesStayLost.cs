@@ -136,7 +136,7 @@ internal sealed class UncopiedWritesStayLost(RunView view) : Invariant(view)
             return;
         if (!replica.CopyWait.HasBoundaries)
         {
-            Omit("failovers before protocol 20");
+            Omit("failovers without wait-for-copy");
             return;
         }
         var others = replica.Status.Registry.Current.Select(static e => e.Incarnation).Except([replica.Incarnation]);
