@@ -96,6 +96,8 @@ public static class SavedPlanTests
     {
         [Theory]
         [InlineData("a-majority-commits-in-time-after-a-split-and-a-handover.plan", "a majority serves")]
+        // The former leader resumes without a majority, so it has no boundary for the one that a follower has used.
+        [InlineData("survivors-get-no-error-when-the-leader-dies-in-a-handover.plan", "survivors see one Redis")]
         public void A_plan_still_shows_its_fault(string file, string invariant) =>
             Simulation.Run(PlanFile.Read(Path.Combine(Folder, "Open", file))).Violation.ShouldNotBeNull()
                 .Invariant.ShouldBe(invariant);
