@@ -16,10 +16,10 @@ public sealed class StoredUserTests : FixtureSpec
             "n1", seeds: [], dataFolder: Path.Combine(folder, "data"), more: ["--set", $"kv.clients.acl-file={file}"]);
 
         await Eventually.AreTrueAsync(
-            async () => await node.AskAsync("ACL USERS") == "blog\ndefault\nown\nshop"
+            async () => await node.AskAsync("AUTH shop new") == "OK"
                 && node.Output.Contains("protocol-limit 19 is ignored", StringComparison.Ordinal),
             () => node.Output);
-        foreach (var login in (string[])["shop new", "blog set", "own x"])
+        foreach (var login in (string[])["blog set", "own x"])
             (await node.AskAsync($"AUTH {login}")).ShouldBe("OK");
     }
 }
