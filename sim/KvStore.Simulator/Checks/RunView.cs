@@ -34,7 +34,7 @@ internal sealed class RunView(
         .. plan.GroupNames.Select(group => new RunView(plan, cluster, history, queue, random, coverage)
         {
             Group = group, Ledger = Ledger, Values = Values, Elements = Elements, Origins = Origins,
-            Boundaries = Boundaries,
+            Boundaries = Boundaries, Deposed = Deposed,
         }),
     ];
 
@@ -52,6 +52,8 @@ internal sealed class RunView(
     public Dictionary<IncarnationId, (Machine Machine, NodeProcess Process)> Origins { get; private init; } = [];
 
     public ClientHistory History => history;
+
+    public DeposedLeaders Deposed { get => field ??= new(this); private init; }
 
     /// <summary>Simulated time.</summary>
     public TimeSpan Now => queue.Now;
@@ -115,7 +117,9 @@ internal sealed class RunView(
 
     /// <summary>At the default levels, a failed node reads its own data while it has no leader.</summary>
     public bool MayReadStale(ClientOperation operation) =>
-        plan.Workload.HasDefaultLevels && OutageDuring(operation) is not null;
+        plan.AcknowledgesByMajority
+            ? Deposed.MayHaveAnswered(operation)
+            : plan.Workload.HasDefaultLevels && OutageDuring(operation) is not null;
 
     public bool Includes(Machine machine) => Group is null || machine.Group == Group;
 

@@ -66,7 +66,7 @@ internal sealed class StablePeriods(RunView view)
     }
 
     private static bool IsOnePeriod(RunPlan plan) =>
-        plan.IsCalm || plan.HasOnlySingleLosses || (plan.Workload.IsStrong && !plan.HasDisasters);
+        plan.IsCalm || plan.HasOnlySingleLosses || (plan.NeedsMajority && !plan.HasDisasters);
 
     private bool HaveLeadersChanged()
     {

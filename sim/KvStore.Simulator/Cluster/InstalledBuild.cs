@@ -1,4 +1,5 @@
 using KvStore.Core.Replication.Messages;
+using KvStore.Simulator.Plans;
 
 namespace KvStore.Simulator.Cluster;
 
@@ -16,6 +17,8 @@ internal sealed class InstalledBuild
 
     /// <summary>Its newest protocol.</summary>
     public byte Protocol { get; private set; } = ProtocolVersion.Newest;
+
+    public byte ProtocolIn(RunPlan plan) => plan.HasTerms ? ProtocolVersion.Terms : Protocol;
 
     /// <summary>Chooses the next start's build, as an operator who looks at no other node.</summary>
     public void Choose(Machine machine, bool isOriginal, Random random)

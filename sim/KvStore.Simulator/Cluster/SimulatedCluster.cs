@@ -283,7 +283,7 @@ internal sealed class SimulatedCluster
     private NodeSettings SettingsOf(Machine machine)
     {
         var replica = _plan.Replica with { Name = machine.Name, ChunkedAboveBytes = RunPlan.ChunkedAboveBytes };
-        replica = machine.Configure(replica) with { NewestProtocol = machine.Build.Protocol };
+        replica = machine.Configure(replica) with { NewestProtocol = machine.Build.ProtocolIn(_plan) };
         if (replica.MachineMemoryBytes == 0)
             replica = replica with { MachineMemoryBytes = MachineMemoryBytes };
         if (machine.IsSpare)

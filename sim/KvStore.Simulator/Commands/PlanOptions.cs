@@ -84,6 +84,9 @@ internal sealed class PlanOptions
     private readonly Option<bool> _losses =
         new("--losses") { Description = "With --leader or --collections: only one failed node at a time." };
 
+    private readonly Option<bool> _terms =
+        new("--terms") { Description = "With any mode but --upgrades: protocol 21, where a majority acknowledges." };
+
     private readonly Option<bool> _recoveries =
         new("--recoveries") { Description = "Faults during takeovers, loads, merges, repairs and changes of voters." };
 
@@ -111,7 +114,7 @@ internal sealed class PlanOptions
     [
         _liveness, _groups, _pins, _disasters, _quorum, _linearizable, _leader, _collections, _chunks, _forgets, _calm,
         _upgrades, _bulk, _pipelines, _overload, _resizes, _mishaps, _watch, _modules, _cold, _resets, _losses,
-        _recoveries, _damage, _databases,
+        _recoveries, _damage, _databases, _terms,
     ];
 
     /// <summary>Gives a command these options.</summary>
@@ -128,7 +131,7 @@ internal sealed class PlanOptions
         command.Validators.Add(result =>
         {
             if (Array.Find([_liveness, _overload], result.GetValue) is { } mode
-                && (Switches.Except([mode, _groups]).Any(result.GetValue)
+                && (Switches.Except([mode, _groups, _terms]).Any(result.GetValue)
                     || Array.Exists(Numbers, number => result.GetResult(number) is not null)))
                 result.AddError($"{mode.Name} draws its own sizes and levels, and combines only with --groups.");
             if (Array.Find([_resizes, _mishaps], result.GetValue) is { } growth
@@ -145,12 +148,13 @@ internal sealed class PlanOptions
                 && Array.Find([_calm, _resets, _losses, _resizes, _mishaps, _upgrades], result.GetValue) is { } other)
                 result.AddError($"--recoveries has its own faults, and does not combine with {other.Name}.");
             var isStrong = result.GetValue(_quorum) || result.GetValue(_linearizable);
-            Option<bool>[] withDamage = [_damage, _quorum, _linearizable, _collections, _chunks, _modules, _databases];
+            Option<bool>[] withDamage =
+                [_damage, _quorum, _linearizable, _collections, _chunks, _modules, _databases, _terms];
             if (result.GetValue(_damage) && (!isStrong || Switches.Except(withDamage).Any(result.GetValue)))
                 result.AddError("--damage needs --quorum or --linearizable, and combines only with other workloads.");
-            var hasModel = result.GetValue(_groups) || isStrong;
+            var hasModel = result.GetValue(_groups) || result.GetValue(_terms) || isStrong;
             if (result.GetValue(_disasters) && (!hasModel || result.GetValue(_calm)))
-                result.AddError("--disasters needs --groups, --quorum or --linearizable, and no --calm.");
+                result.AddError("--disasters needs --groups, --terms, --quorum or --linearizable, and no --calm.");
         });
     }
 
@@ -158,6 +162,7 @@ internal sealed class PlanOptions
     public RunPlan Draw(ParseResult parsed, long seed)
     {
         var plan = DrawMode(parsed, seed);
+        plan = parsed.GetValue(_terms) ? TermsPlan.Of(plan) : plan;
         return parsed.GetValue(_copyMode) is { } mode
             ? plan with { Replica = plan.Replica with { CopyMode = mode } }
             : plan;
@@ -188,7 +193,10 @@ internal sealed class PlanOptions
             return LivenessGenerator.Draw(seed, parsed.GetValue(_groups));
         if (parsed.GetValue(_overload))
             return OverloadPlan.Draw(seed, parsed.GetValue(_groups));
-        var plan = PlanGenerator.Draw(seed) with { HasDisasters = parsed.GetValue(_disasters) };
+        var plan = PlanGenerator.Draw(seed) with
+        {
+            HasDisasters = parsed.GetValue(_disasters), HasTerms = parsed.GetValue(_terms),
+        };
         if (parsed.GetValue(_forgets))
             plan = ReturnPlan.Of(plan);
         if (parsed.GetValue(_groups))

@@ -1,6 +1,7 @@
 using KvStore.Core;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Membership;
+using KvStore.Node.Disk;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Plans;
 
@@ -32,6 +33,9 @@ internal sealed class FaultModel(RunPlan plan, SimulatedCluster cluster)
     // The machines that have all of their data, running or not, and the replica that each stores.
     private readonly Dictionary<Machine, (ReplicaId Id, ulong Generation)> _intact = [];
     private readonly HashSet<ReplicaId> _destroyed = [];
+
+    // The machines that may have lost votes with their power.
+    private readonly HashSet<Machine> _inDoubt = [];
     private Machine? _damaged;
     private bool _hasFormed;
 
@@ -54,6 +58,8 @@ internal sealed class FaultModel(RunPlan plan, SimulatedCluster cluster)
         foreach (var machine in cluster.Running.Where(static m => m.Process!.HasRecovered))
         {
             var replica = machine.Process!.Replica!;
+            if (replica is { Ready: true, Status.IsInDoubt: false })
+                _inDoubt.Remove(machine);
             if (IsIntact(machine, replica) && !HasAnotherDatabase(machine, replica))
                 _intact[machine] = (replica.Status.ReplicaId, replica.Status.Registry.Generation);
             else if (_intact.GetValueOrDefault(machine).Id != replica.Status.ReplicaId)
@@ -62,6 +68,17 @@ internal sealed class FaultModel(RunPlan plan, SimulatedCluster cluster)
         if (_damaged is not null && (_intact.ContainsKey(_damaged) || !_damaged.IsWanted))
             _damaged = null;
         _hasFormed |= cluster.Machines.All(_intact.ContainsKey) && Replicas.All(static r => r.Groups.Map.Epoch > 0);
+    }
+
+    /// <summary>Notes a power cut of machines, unless a majority would lose writes that it has acknowledged.</summary>
+    public bool TryCutPower(params IReadOnlyList<Machine> machines)
+    {
+        if (!plan.AcknowledgesByMajority || AllowsDisasters || plan.Durability is null or { Fsync: FsyncPolicy.Always })
+            return true;
+        if (!machines.All(machine => StaysMinority(machine.Group, machines)))
+            return false;
+        _inDoubt.UnionWith(machines);
+        return true;
     }
 
     /// <summary>Whether a machine may lose all of its data, and start again without it.</summary>
@@ -130,8 +147,19 @@ internal sealed class FaultModel(RunPlan plan, SimulatedCluster cluster)
     private IEnumerable<Machine> MachinesOf(string group) =>
         cluster.Machines.Where(m => m.IsWanted && m.Group == group);
 
+    private bool StaysMinority(string group, IEnumerable<Machine> losers)
+    {
+        var all = MachinesOf(group).ToList();
+        var lost = all.Count(m => losers.Contains(m) || _inDoubt.Contains(m) || !_intact.ContainsKey(m));
+        var voters = all.Select(static m => m.Process?.LastReplica?.Status.Registry.VotingNodes ?? 0)
+            .Where(static count => count > 0).Append(plan.GroupSize).Min();
+        return 2 * lost < voters;
+    }
+
     private bool OthersSuffice(Machine machine)
     {
+        if (_inDoubt.Count > 0 && !StaysMinority(machine.Group, [machine]))
+            return false;
         var others = MachinesOf(machine.Group).Where(m => m != machine).ToList();
         if (others.Count < plan.GroupSize - 1 || !others.TrueForAll(_intact.ContainsKey))
             return false;
@@ -150,6 +178,6 @@ internal sealed class FaultModel(RunPlan plan, SimulatedCluster cluster)
     private bool KeepsQuorum(Replica peer, HashSet<ReplicaId> kept)
     {
         var voters = peer.Status.Registry.Current.Where(static e => e.Votes).Select(static e => e.ReplicaId).ToList();
-        return !plan.Workload.IsStrong || 2 * voters.Count(kept.Contains) > Math.Max(voters.Count, plan.GroupSize);
+        return !plan.NeedsMajority || 2 * voters.Count(kept.Contains) > Math.Max(voters.Count, plan.GroupSize);
     }
 }

@@ -30,6 +30,9 @@ internal sealed class MachineFaults(
                 disk.CrashDuringNextWrite(crashed);
                 queue.After(period.Rest(fault), () => disk.Disarm(crashed));
                 return true;
+            case FaultKind.PowerCut when !model.TryCutPower(machine):
+                cluster.Kill(machine);
+                break;
             case FaultKind.PowerCut:
                 cluster.CutPower(machine);
                 machine.Clock.Ahead -= fault.LostTime;
@@ -63,9 +66,11 @@ internal sealed class MachineFaults(
     public bool CutAll(Fault fault)
     {
         var delay = fault.Duration;
-        foreach (var machine in cluster.Machines.Where(static m => m.IsWanted))
+        List<Machine> all = [.. cluster.Machines.Where(static m => m.IsWanted)];
+        Action<Machine> end = model.TryCutPower(all) ? cluster.CutPower : cluster.Kill;
+        foreach (var machine in all)
         {
-            cluster.CutPower(machine);
+            end(machine);
             queue.After(delay, () => restart(machine));
             delay += TimeSpan.FromMilliseconds(fault.Value % 2_000);
         }

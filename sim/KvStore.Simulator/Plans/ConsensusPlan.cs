@@ -48,8 +48,8 @@ internal static class ConsensusPlan
         }
     }
 
-    // For a third of the seeds, since most changes take the quorum away for a moment.
-    private static IEnumerable<Fault> ChangesOfVoters(RunPlan plan)
+    /// <summary>For a third of the seeds, since most changes take the quorum away for a moment.</summary>
+    public static IEnumerable<Fault> ChangesOfVoters(RunPlan plan)
     {
         var random = new Streams(plan.Seed).Voters;
         if (random.Next(3) != 0)

@@ -26,7 +26,7 @@ internal static class OneCopyPlan
         var random = streams.Losses;
         var (groups, size) = (Math.Min(plan.Groups, 2), random.Next(3) == 0 ? 5 : 3);
         // One node of two is no majority, which consensus and the moves between groups need.
-        if (streams.Outages.Next(4) == 0 && groups == 1 && !plan.Workload.IsStrong)
+        if (streams.Outages.Next(4) == 0 && groups == 1 && !plan.Workload.IsStrong && !plan.HasTerms)
             size = 2;
         if (nodes is not null)
             size = Math.Max(nodes.Value / groups, 2);

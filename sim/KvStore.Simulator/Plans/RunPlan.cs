@@ -97,6 +97,10 @@ internal sealed record RunPlan
     /// <summary>True if the nodes begin with the previous protocol, and may change builds at each start.</summary>
     public bool HasUpgrades { get; init; }
 
+    /// <summary>True if all nodes speak protocol 21, in which only a majority acknowledges.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasTerms { get; init; }
+
     /// <summary>True if the plan is a <see cref="RecoveryPlan"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasRecoveries { get; init; }
@@ -123,7 +127,16 @@ internal sealed record RunPlan
     /// <summary>True if faults that would exceed the fault model are left out.</summary>
     [JsonIgnore]
     public bool IsWithinFaultModel =>
-        !IsCalm && !HasDisasters && (Groups > 1 || Workload.IsStrong);
+        !IsCalm && !HasDisasters && (Groups > 1 || NeedsMajority);
+
+    /// <summary>True if its clients are at the default level or at leader, and every reply needs a majority.</summary>
+    [JsonIgnore]
+    public bool AcknowledgesByMajority =>
+        HasTerms && HasCopies && Workload is { IsStrong: false, HasLevelOneCommands: false };
+
+    /// <summary>True if the cluster behaves as one node for as long as a majority keeps its data.</summary>
+    [JsonIgnore]
+    public bool NeedsMajority => Workload.IsStrong || AcknowledgesByMajority;
 
     /// <summary>The groups at the beginning, and the one that may join.</summary>
     [JsonIgnore]

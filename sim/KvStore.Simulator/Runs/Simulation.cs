@@ -166,6 +166,7 @@ internal sealed class Simulation
             {
                 _cluster.Watch();
                 _view.Periods.Look();
+                _view.Deposed.Look();
                 _faults.AfterEvent();
                 if (_plan.HasUpgrades || _plan.HasBadLinks)
                     _invariants.AfterEvent();

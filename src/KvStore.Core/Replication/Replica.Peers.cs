@@ -18,7 +18,10 @@ public sealed partial class Replica
             message = entry;
         Route(message);
         Leadership.Receive(message);
+        var term = _context.EstablishedTerm;
         Quorum.Receive(message);
+        if (term != _context.EstablishedTerm)
+            Leadership.Update();
         _status.SendIfLeaderChanged();
         Groups.Receive(message);
     }
@@ -83,7 +86,7 @@ public sealed partial class Replica
                 RouteToData(message);
                 break;
             case QuorumMessage or LeaderMove or ClientLoad or GroupMessage or LinkMessage:
-            case DefinitionsQuestion or DefinitionsStored:
+            case DefinitionsQuestion or DefinitionsStored or CommitQuestion or CommitVote:
                 break;
             default:
                 Repair(message);

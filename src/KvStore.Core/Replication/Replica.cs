@@ -79,7 +79,8 @@ public sealed partial class Replica : IDisposable
         _collector = new(_context, _peers, _contents, _stream.Origins, Quorum.Tail);
         _status = new(_context, Definitions, _peers, _contents, _stream.Origins, Quorum.Tail, _collector.Closer);
         var moves = new MoveParts(
-            _context, _peers, _contents, _stream, Data.Writes, _repairs.Scheduler, Quorum.Tail, Cold);
+            _context, _peers, _contents, _stream, Data.Writes, _repairs.Scheduler, Quorum.Tail, Cold,
+            Quorum.Commits);
         Groups = new(Definitions, _status, moves);
         var rebuild = new Rebuild(_context, _peers, _contents, Quorum.Tail, _stream, _collector, Definitions);
         Returns = new(_context, _peers, _contents, _stream, Data.Writes, Cold, rebuild);
@@ -190,7 +191,8 @@ public sealed partial class Replica : IDisposable
     /// True if <see cref="Flush"/> has something to put into the outbox. A loading replica's acknowledgements do not
     /// count: they cannot leave yet, and the owner would flush in a loop.
     /// </summary>
-    public bool NeedsFlush => _stream.NeedsFlush || Groups.NeedsFlush;
+    public bool NeedsFlush =>
+        _stream.NeedsFlush || Groups.NeedsFlush || Quorum.Commits.NeedsFlush || Quorum.Ballots.NeedsFlush;
 
     /// <summary>
     /// True if a step towards serving, this replica's or a peer's, waits for the next <see cref="Tick"/>. Ticking now
@@ -266,6 +268,8 @@ public sealed partial class Replica : IDisposable
         Data.Reads.Tick(Data.Writes.IsLimited);
         Markers.Tick();
         Leadership.Update();
+        if (_context.UsesTerms)
+            Quorum.Settle();
         _status.SendIfLeaderChanged();
         Groups.Tick();
         Upgrades.Raise();
@@ -287,6 +291,8 @@ public sealed partial class Replica : IDisposable
         Groups.Flush();
         _stream.PublishPending();
         _stream.Flush();
+        Quorum.Commits.Flush();
+        Quorum.Ballots.Flush();
         Data.Restored.Flush();
     }
 

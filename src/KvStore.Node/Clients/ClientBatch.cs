@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.Consensus;
 using KvStore.Protocol.Resp;
 using KvStore.Serving.Pipeline;
 using KvStore.Serving.Sessions;
@@ -31,6 +32,9 @@ public abstract class ClientBatch(CommandBatch commands) : INoSerializationVerif
 
     /// <summary>True if it was suspended with replies that needed a copy. Used on the store's turn.</summary>
     internal bool OwesCopy { get; set; }
+
+    /// <summary>The uncommitted writes that it had shown when it was suspended. Used on the store's turn.</summary>
+    internal StreamMark? OwedCommit { get; set; }
 
     /// <summary>Has the store go on with it after a wait. Used on the store's turn.</summary>
     internal Action? Resume { get; set; }

@@ -133,7 +133,7 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
     /// <summary>Continues the log where recovery found its end.</summary>
     public LogWriter Open(LogTail tail)
     {
-        replica.Persistence.SyncsAlways = SyncsAlways;
+        (replica.Persistence.SyncsAlways, replica.Persistence.Boot) = (SyncsAlways, disk.Boot);
         Writer = new LogWriter(
             disk, tail, new LogSettings { SegmentBytes = settings.SegmentBytes, TellsOnlyClaimed = !SyncsAlways })
         {
@@ -241,6 +241,7 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
         // A failed log is neither marked nor synced again: the next recovery finds out what it contains.
         if (Writer is not { Failure: null } writer)
             return;
+        replica.Persistence.StopCleanly();
         replica.Flush();
         Write(replica.Outbox.Items);
         if (writer.WriteCleanStop())

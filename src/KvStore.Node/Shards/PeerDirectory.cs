@@ -162,6 +162,9 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
             replica.MemberStopped(Key(member));
     }
 
+    private IncarnationId Quickest =>
+        replica.Leadership.UsesTerms ? replica.Quorum.Commits.Quickest : replica.CopyWait.Quickest;
+
     /// <summary>A status or a heartbeat says which store its sender is.</summary>
     public void Learn(PeerMessage message, IActorRef sender)
     {
@@ -175,7 +178,7 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
     public void Send(IncarnationId peer, PeerMessage message)
     {
         // Only the peer that has the waiting mutations gets messages of copies alone.
-        if (message is not CopyMessage || peer != replica.CopyWait.Quickest)
+        if (message is not CopyMessage || peer != Quickest)
             PublishWaiting();
         if (_stores.TryGetValue(peer, out var store))
             Large.Send(message, (store.Path.Address, store));
@@ -191,7 +194,7 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
     /// <summary>The same for mutations whose replies wait for a copy. The peer that confirms gets them first.</summary>
     public void PublishForCopy(Mutations message)
     {
-        var quickest = replica.CopyWait.Quickest;
+        var quickest = Quickest;
         if (quickest == IncarnationId.None || !_publications.MayHold(message, replica.ElapsedMs))
         {
             Publish(message);

@@ -1,5 +1,6 @@
 using KvStore.Core;
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.Consensus;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.MutationStreams;
@@ -48,6 +49,8 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
 
     public ReplyGate Gate { get; } = new();
 
+    public CommitGate Uncommitted => field ??= new(replica, Gate);
+
     public PeerDirectory Peers { get; } = new(link.Cluster.SelfUniqueAddress, link, replica);
 
     /// <summary>Adds keyspace events to mutations that are being published.</summary>
@@ -75,6 +78,7 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
         if (isInOrder)
             Peers.PublishWaiting();
         log.Stop(isInOrder);
+        Uncommitted.Abandon(Ended);
         Gate.AbandonAll(Ended);
         replica.Dispose();
     }
@@ -129,6 +133,7 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
         replica.Tick();
         replica.Flush();
         log.Tick();
+        Uncommitted.Settle(log.Answerable, isTick: true);
         Peers.PublishWaiting();
         Peers.Large.Tick();
         Departure.Observe();
@@ -186,6 +191,15 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
             QueueFlush();
     }
 
+    /// <summary>Holds a batch's replies until a majority has logged the writes up to a mark.</summary>
+    public void HoldForCommit(ClientBatch batch, BatchStatus status, StreamMark mark, bool awaitsCopy)
+    {
+        _copiedOrigin = awaitsCopy ? replica.Incarnation : _copiedOrigin;
+        Uncommitted.Hold(batch, status, mark, log.Awaited, awaitsCopy ? replica.CopyWait.Request() : 0);
+        if (!log.DefersFlush)
+            QueueFlush();
+    }
+
     /// <summary>Sends the store a <see cref="Flush"/> at the end of this round.</summary>
     public void QueueFlush()
     {
@@ -208,6 +222,7 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
             // Not the refusal's own error code: that tells clients that nothing was applied.
             Gate.Abandon(Unsettled + refusal, keepsReads: log.AnswersReads);
         }
+        Uncommitted.Settle(log.Answerable, isTick: false);
         if (Gate.AwaitingCopy > 0)
             SettleCopies();
         if (isEndOfRound)
@@ -261,6 +276,8 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
             replica.Quorum.Hedge();
         if (IsHedgeDue(replica.CopyWait.HedgeAtMs))
             replica.CopyWait.Hedge();
+        if (IsHedgeDue(replica.Quorum.Commits.HedgeAtMs))
+            replica.Quorum.Commits.Hedge();
         if (IsHedgeDue(Peers.PublicationDueAtMs))
             Peers.PublishWaiting();
     }
@@ -288,7 +305,8 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
                 var message = effect.Message is Mutations mutations ? AttachEvents(mutations) : effect.Message;
                 // Whoever waits for these sends another message after them, which does not wait.
                 ActorEngine.LetSendsWait((effect.Message as Mutations)?.Origin == replica.Incarnation);
-                if (Gate.AwaitingCopy > 0 && message is Mutations plain && plain.Origin == replica.Incarnation)
+                var isAwaited = Gate.AwaitingCopy + Uncommitted.Count > 0;
+                if (isAwaited && message is Mutations plain && plain.Origin == replica.Incarnation)
                     Peers.PublishForCopy(plain);
                 else
                     Peers.Publish(message);

@@ -242,6 +242,7 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
         var lastNumber = shard.Replica.Status.LastNumber;
         var status = held ?? _dispatcher.Run(batch.Commands, batch.Session);
         var awaitsCopies = _copies.AfterRun(batch, lastNumber) || batch.OwesCopy;
+        var commit = _copies.CommitOf(batch, lastNumber);
         if (links.LastChange != lastChange)
             batch.Session.Announcement = links.AwaitPeers();
         else if (batch.Session.Announcement is { IsOver: true })
@@ -250,8 +251,11 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
         var isReadOnFullLog = isLogFull && ReferenceEquals(flushes, shard.Replica.Data.Flushes);
         var wait = ReplyRule.Decide(FactsOf(batch, awaitsCopies, isReadOnFullLog));
         batch.OwesCopy = wait == ReplyWait.Copy && status == BatchStatus.Suspended;
+        batch.OwedCommit = status == BatchStatus.Suspended ? commit : null;
         if (status == BatchStatus.Suspended)
             Park(batch);
+        else if (commit is { } mark)
+            shard.HoldForCommit(batch, status, mark, awaitsCopy: wait == ReplyWait.Copy);
         else if (wait == ReplyWait.Copy)
             shard.HoldForCopy(batch, status);
         else

@@ -1,4 +1,5 @@
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.Consensus;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.MutationStreams;
 using KvStore.Node.Clients;
@@ -12,6 +13,9 @@ internal sealed class CopyRule(Replica replica)
 {
     private readonly CopyWait _copies = replica.CopyWait;
     private readonly KeyReads _reads = new(replica.Data);
+    private readonly Commits _commits = replica.Quorum.Commits;
+
+    private bool LeadsLastTerm => replica.Status.Term?.Leader == replica.Incarnation;
 
     /// <summary>Call it after a run of a batch, before the log is written.</summary>
     /// <param name="batch">The batch.</param>
@@ -19,20 +23,41 @@ internal sealed class CopyRule(Replica replica)
     /// <returns>True if its replies must wait for a copy of this node's writes.</returns>
     public bool AfterRun(ClientBatch batch, long numberBefore)
     {
+        if (replica.Leadership.UsesTerms && (_copies.Mode != CopyMode.On || LeadsLastTerm))
+            return false;
         if (!_copies.MustWait && !_copies.HasPromise && !_copies.IsPromiseOutdated)
             return false;
-        if (_copies.Mode == CopyMode.Auto && !batch.Session.HasUsedLeader)
-        {
-            var isWrite = replica.Status.LastNumber != numberBefore || batch.Commands.HasWrites;
-            if (batch.Session.StaysLocal(isWrite))
-                return ReplyAtOnce(isWrite);
-        }
+        if (StaysLocal(batch, numberBefore))
+            return ReplyAtOnce(IsWrite(batch, numberBefore));
         if (_copies.IsPromiseOutdated && replica.Ready && !StatusCommands.AreAll(batch.Commands))
             _copies.RenewPromise(numberBefore);
         // The copy of a large write takes long, and reads of other keys need not wait for it.
         return _copies.MustWait
             && !_reads.ShowNothingSince(batch.Commands, batch.Session.Database, _copies.ConfirmedClock);
     }
+
+    /// <summary>The writes that a majority must log before a batch's replies leave; null for none.</summary>
+    /// <inheritdoc cref="AfterRun" path="/param"/>
+    public StreamMark? CommitOf(ClientBatch batch, long numberBefore)
+    {
+        var owed = batch.OwedCommit;
+        if (!_commits.MustWait || _copies.Mode == CopyMode.Off || batch.IsCopiedByCaller)
+            return owed;
+        // A later stream does not make up for that.
+        if (owed is { } earlier && _commits.StandingOf(earlier) == CommitStanding.Dropped)
+            return owed;
+        if (StaysLocal(batch, numberBefore) || StatusCommands.AreAll(batch.Commands))
+            return owed;
+        var isOld = _reads.ShowNothingSince(batch.Commands, batch.Session.Database, _commits.CommittedClock);
+        return isOld ? owed : _commits.Request();
+    }
+
+    private bool StaysLocal(ClientBatch batch, long numberBefore) =>
+        _copies.Mode == CopyMode.Auto && !batch.Session.HasUsedLeader
+        && batch.Session.StaysLocal(IsWrite(batch, numberBefore));
+
+    private bool IsWrite(ClientBatch batch, long numberBefore) =>
+        replica.Status.LastNumber != numberBefore || batch.Commands.HasWrites;
 
     private bool ReplyAtOnce(bool isWrite)
     {

@@ -1,6 +1,7 @@
 using KvStore.Core;
 using KvStore.Core.Binary;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Protocol.Peer;
 
@@ -37,6 +38,18 @@ internal static class MutationFormats
             (byte)'i',
             static (to, m) => WritePlace(to, m.Replica, m.Origin, m.Number),
             static (ref from) => new(from.Incarnation(), from.Incarnation(), from.Number())),
+        new ByteFormat<PeerMessage, CommitQuestion>(
+            (byte)'6',
+            static (to, m) => WritePlace(to, m.Replica, m.Term, m.Number),
+            static (ref from) => new(from.Incarnation(), from.Stamp(), from.Number())),
+        new ByteFormat<PeerMessage, CommitVote>(
+            (byte)'7',
+            static (to, m) =>
+            {
+                WritePlace(to, m.Replica, m.Term, m.Number);
+                to.UInt64(m.Registry);
+            },
+            static (ref from) => new(from.Incarnation(), from.Stamp(), from.Number(), from.UInt64())),
         new ByteFormat<PeerMessage, LogSyncRequest>(
             (byte)'4',
             static (to, m) => WritePosition(to, m.Replica, m.Position),
@@ -103,6 +116,13 @@ internal static class MutationFormats
     {
         to.Incarnation(replica);
         to.Vector(position);
+    }
+
+    private static void WritePlace(ByteWriter to, IncarnationId replica, VersionStamp term, long number)
+    {
+        to.Incarnation(replica);
+        to.Version(term);
+        to.Int64(number);
     }
 
     private static void WritePlace(ByteWriter to, IncarnationId replica, IncarnationId origin, long number)

@@ -61,7 +61,8 @@ internal static class StatusFormats
             + ((status.Applied.Count + status.Synced.Count + status.Collected.Count)
                 * ReplicationFields.VectorEntryBytes)
             + ((status.Open.Count + status.Unheard.Count) * sizeof(ulong))
-            + status.Boundaries.Sum(static b => BoundariesItem.BoundaryBytes + (b.Witnesses.Count * sizeof(ulong)));
+            + status.Boundaries.Sum(static b => BoundariesItem.BoundaryBytes + (b.Witnesses.Count * sizeof(ulong)))
+            + (status.Term?.Size ?? 0);
 
     private static void Write(ByteWriter to, RelayedStatus relayed)
     {
@@ -102,8 +103,12 @@ internal static class StatusFormats
         to.Incarnations(status.Unheard);
         to.Int64(status.MapEpoch);
         to.Bound(status.FinalExpiry);
-        if (status.Boundaries.Count > 0)
+        var hasTermFields = status.IsInDoubt || status.Term is not null;
+        if (status.Boundaries.Count > 0 || hasTermFields)
             BoundariesItem.WriteFields(to, status.Boundaries);
+        if (hasTermFields)
+            to.Flag(status.IsInDoubt);
+        status.Term?.Write(to);
     }
 
     private static ReplicaStatus ReadStatus(ref ByteReader from) =>
@@ -131,6 +136,8 @@ internal static class StatusFormats
             MapEpoch = from.Number(),
             FinalExpiry = from.Bound(),
             Boundaries = from.IsEmpty ? [] : BoundariesItem.ReadFields(ref from),
+            IsInDoubt = !from.IsEmpty && from.Flag(),
+            Term = from.IsEmpty ? null : TermRecord.Read(ref from),
         };
 
     private static void Write(ByteWriter to, ForgetVote vote)

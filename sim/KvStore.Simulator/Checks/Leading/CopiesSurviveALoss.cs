@@ -48,7 +48,7 @@ internal sealed class CopiesSurviveALoss(RunView view) : Invariant(view)
         if (operation.Outcome != Outcome.Ok)
             return;
         // A plain write that ran again is in two mutations, of which either may be lost.
-        var mayRepeat = View.Plan is { HidesLosses: false, Workload.RepeatsPlainWrites: true };
+        var mayRepeat = View.Plan is { HidesLosses: false, HasTerms: false, Workload.RepeatsPlainWrites: true };
         // Under auto, a read at level one waits for nothing. Nor does any read at a node that refuses writes.
         var mayReadDirty = !View.Plan.CopiesAllCommands
             || View.Cluster.Machines[operation.Machine].Process?.Replica?.CopyWait.State == CopyState.Refusing;
@@ -83,7 +83,7 @@ internal sealed class CopiesSurviveALoss(RunView view) : Invariant(view)
 
     public override void AtEnd()
     {
-        if (!View.Plan.HasOnlySingleLosses)
+        if (View.Plan is not ({ HasOnlySingleLosses: true } or { AcknowledgesByMajority: true, HasDisasters: false }))
             return;
         foreach (var (written, by) in _shown.Values.Where(shown => View.Of(shown.Written) == View))
         {

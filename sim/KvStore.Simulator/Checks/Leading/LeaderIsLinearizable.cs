@@ -19,7 +19,9 @@ internal sealed class LeaderIsLinearizable(RunView view) : Invariant(view)
     public override string Name => "the leader is linearizable";
 
     public override bool Applies => View.Plan.Workload is { UsesLeader: true, IsStrong: false } clients
-        && (View.Plan.IsCalm || (!clients.Collections && (!clients.HasDefaultLevels || View.Plan.HidesLosses)));
+        && (View.Plan.IsCalm || (!clients.Collections && (!clients.HasDefaultLevels || NeverFallsBack)));
+
+    private bool NeverFallsBack => View.Plan.HidesLosses || View.Plan.AcknowledgesByMajority;
 
     // A history shows a missed write only if a client uses that key in time, so each handover is also checked directly.
     public override void OnAccepted(Written written)

@@ -59,7 +59,8 @@ internal sealed class RequestsRunOnce(RunView view) : Invariant(view)
     }
 
     private bool MayRunAgain(ClientOperation writer) =>
-        View.Plan is { IsCalm: false, HidesLosses: false, Workload: { RepeatsPlainWrites: true } clients }
+        View.Plan is { IsCalm: false, HidesLosses: false, HasTerms: false }
+        && View.Plan.Workload is { RepeatsPlainWrites: true } clients
         && (clients.HasDefaultLevels || writer.IsWeak) && writer.Reply is null
         && (writer.Command is "MSET" or "HSET" or "HMSET" or "SETEX" or "PSETEX" or "PUT"
             || (writer.Command == "SET" && writer.Arguments is { Length: 3 } or [_, _, _, "PX" or "EX" or "PXAT", _]));

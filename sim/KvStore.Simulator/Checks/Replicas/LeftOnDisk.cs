@@ -95,7 +95,7 @@ internal sealed class LeftOnDisk(RunView view, Action<string, Machine, Replica> 
     // as another store.
     private Replica Scratch(Machine machine) =>
         new(
-            View.Plan.Replica with { Durable = true, NewestProtocol = machine.Build.Protocol },
+            View.Plan.Replica with { Durable = true, NewestProtocol = machine.Build.ProtocolIn(View.Plan) },
             ScratchId,
             hashSeed: 1,
             "scratch",

@@ -60,7 +60,7 @@ internal sealed class SyncDonor(
             Slots = request.Slots,
             Collected = context.Watermark.Collected,
             CollectedClock = context.Watermark.Clock,
-            Registry = registrations.Synced.Hash,
+            Registry = context.WithTerm(registrations.Synced.Hash),
             Suspects = contents.Keyspace.SuspectSlots,
         };
         context.Outbox.SendAfterWrite(request.Replica, reply);
@@ -237,7 +237,7 @@ internal sealed class SyncDonor(
                 Step = request.Step,
                 Collected = donor.Watermark.Collected,
                 CollectedClock = donor.Watermark.Clock,
-                Registry = donor.Registrations.Synced.Hash,
+                Registry = donor.Context.WithTerm(donor.Registrations.Synced.Hash),
                 Suspects = donor.Contents.Keyspace.SuspectSlots,
             };
             donor.Context.Outbox.SendAfterWrite(request.Replica, chunk);

@@ -262,7 +262,7 @@ internal sealed partial class SyncReceiver(
     private bool MayMerge(
         SyncSession session, ulong registry, VersionVector theirs, VersionVector collected, ulong collectedClock)
     {
-        if (registry != peers.Registry.Hash)
+        if (registry != context.WithTerm(peers.Registry.Hash))
             return false;
         // The donor is about to drop those writes or to lift their boundary, or to catch up.
         if (stream.Origins.Boundaries.AreCrossedBy(theirs) || truncation.IsBehind(theirs, collected))

@@ -48,5 +48,7 @@ internal sealed class OutOfOrderWrites(
     private bool HasUpTo(IncarnationId origin, ulong clock) =>
         origin == context.Identity.Incarnation || IsClosed(origin) || origins.Find(origin)?.Mark.Clock >= clock;
 
-    private bool IsClosed(IncarnationId origin) => context.Watermark.Collected[origin].IsClosed;
+    // A leader's writes beyond a gap are dropped with its boundary, and so must not spread.
+    private bool IsClosed(IncarnationId origin) => context.Watermark.Collected[origin].IsClosed
+        || origin == context.Term?.Leader || origins.Boundaries.IsDecided(origin);
 }

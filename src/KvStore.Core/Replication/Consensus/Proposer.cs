@@ -15,7 +15,9 @@ internal sealed class Proposer(
     Tail tail,
     LargeEntries large,
     Voter voter,
-    MutationStream stream)
+    MutationStream stream,
+    Takeovers takeovers,
+    Ballots ballots)
 {
     /// <summary>A question that was lost, or came to a voter that was not ready, is repeated after this.</summary>
     private const long RepeatMs = 200;
@@ -34,6 +36,9 @@ internal sealed class Proposer(
 
     public Thrift Thrift { get; } = new();
 
+    /// <summary>The promises for a term that has too few so far; null for no such term.</summary>
+    public IEnumerable<Promise>? Promises => (_term?.Phase as Preparing)?.Promises.Values;
+
     public int Majority => electorate.Total.Majority;
 
     private IncarnationId Self => context.Identity.Incarnation;
@@ -42,13 +47,8 @@ internal sealed class Proposer(
     public void Acquire()
     {
         EndIfOver();
-        if (_term is not null || !leadership.IsLeading || !peers.Registrations.IsRegistered)
-            return;
-        context.Clock.Observe(tail.Promised.Clock);
-        _term = new Term(context.Reservation.Stamp(), electorate.Epoch);
-        context.Counters.Terms++;
-        Ask(_term);
-        Settle();
+        if (!context.NeedsMajority && leadership.IsLeading && TryBegin(claim: 0))
+            Settle();
     }
 
     /// <summary>Asks the voters to store an entry, or only to confirm the term.</summary>
@@ -132,7 +132,10 @@ internal sealed class Proposer(
                 Receive(answer);
             EndIfOver();
         }
-        while (_term is { } term && Step(term));
+        while (_term is { } term ? Step(term) : IsTermDue() && TryBegin(context.Leader.Claim));
+        var established = MayRunCommands() ? Established : VersionStamp.None;
+        context.NeedsTick |= established != context.EstablishedTerm;
+        context.EstablishedTerm = established;
     }
 
     /// <summary>Repeats overdue questions, and decides the tails that lost leaders have left.</summary>
@@ -147,7 +150,7 @@ internal sealed class Proposer(
             if (context.ElapsedMs >= term.RepeatAtMs || term.Registry != electorate.Registry)
                 Ask(term, isRepeat: true);
         }
-        else if (leadership.IsLeading && IsTailLeft())
+        else if (leadership.IsLeading && (IsTailLeft() || HasOutbiddingFollower()))
         {
             // With a term, such a tail is of a higher one.
             End();
@@ -159,14 +162,53 @@ internal sealed class Proposer(
     public bool IsTailLeft() => tail.Proposal is not null
         || peers.All.Any(peer => peer.Vote.Undecided.Number > tail.Committed && peers.IsLive(peer));
 
+    private bool IsTermDue() => context.NeedsMajority && leadership.WantsTerm && takeovers.IsWithinBoundaries;
+
+    private bool TryBegin(long claim)
+    {
+        if (_term is not null || !peers.Registrations.IsRegistered)
+            return false;
+        context.Clock.Observe(tail.Promised.Clock);
+        _term = new Term(context.Reservation.Stamp(), electorate.Epoch) { Claim = claim };
+        context.Counters.Terms++;
+        Ask(_term);
+        return true;
+    }
+
+    private bool MayRunCommands()
+    {
+        if (_term is not { IsEstablished: true, Claim: > 0 } term || context.Term is not { } record)
+            return false;
+        if (context.EstablishedTerm == term.Stamp)
+            return true;
+        // The followers count the leader's log as a copy without asking.
+        var isCopy = record.LeaderVote == ReplicaId.None || ballots.VotesIn(record);
+        return record.Term == term.Stamp && isCopy && takeovers.IsWithinBoundaries;
+    }
+
+    // It has promised a claimant that gave up, and votes again only in a later term.
+    private bool HasOutbiddingFollower()
+    {
+        if (_term is not { Claim: > 0 } term)
+            return false;
+        var promised = peers.All.Where(peer => peer.Leader.Leader == Self && peers.IsLive(peer))
+            .Select(static peer => peer.Vote.Promised).DefaultIfEmpty().Max();
+        context.Clock.Observe(promised.Clock);
+        return promised > term.Stamp;
+    }
+
     private bool Step(Term term)
     {
         switch (term.Phase)
         {
             case Preparing(var promises):
                 return TryEndPreparing(term, [.. promises.Values.Where(voter.HasAllOf)]);
-            case Prepared:
+            case Prepared when term.Claim == 0:
                 Propose(EmptyEntry());
+                return true;
+            case Prepared when takeovers.IsWithinBoundaries:
+                stream.PublishPending();
+                Propose(EmptyEntry(takeovers.RecordOf(term, tail.Committed + 1).ToReceipt()));
                 return true;
             case { Open: { } round } when term.CountAcknowledging(round.Id) >= Majority:
                 Commit(term, round);
@@ -184,9 +226,10 @@ internal sealed class Proposer(
     {
         if (reached.Count < Majority)
             return false;
-        var recovered = reached.Select(static promise => promise.Tail)
-            .Where(proposal => proposal?.Entry.First == tail.Committed + 1)
-            .MaxBy(static proposal => proposal!.Term)?.Entry;
+        var recovered = NewestTail(reached);
+        // The fence follows the newest tail of all, and may have kept writes out that any other one needs.
+        if (term.Claim > 0 && (recovered != NewestTail(Promises!) || !takeovers.HaveAllWrites(reached, recovered)))
+            return false;
         // A sync session brings no receipts, so this clock may be behind the last one.
         context.Clock.Observe(tail.CommittedClock);
         var round = recovered is null ? null : NextRound(recovered);
@@ -195,6 +238,10 @@ internal sealed class Proposer(
             Send(term, round);
         return true;
     }
+
+    private Mutations? NewestTail(IEnumerable<Promise> promises) => promises.Select(static promise => promise.Tail)
+        .Where(proposal => proposal?.Entry.First == tail.Committed + 1)
+        .MaxBy(static proposal => proposal!.Term)?.Entry;
 
     private Round NextRound(Mutations? entry, Action<Mutations>? onCommitted = null)
     {
@@ -302,6 +349,11 @@ internal sealed class Proposer(
         // A term belongs to one incarnation, and lasts only while that claims the leadership.
         if (!leadership.IsClaiming || term.Stamp.Incarnation != Self)
             return true;
+        if (term.Claim != (context.NeedsMajority ? context.Leader.Claim : 0))
+            return true;
+        // A promise that never counts, because its voter has failed, must not hold the election up.
+        if (term is { Claim: > 0, Phase: Preparing(var promises) } && promises.Values.Any(IsOfFailedVoter))
+            return true;
         // Voters that have lost a promise replace it by one above each voter's, which may be below this leader's.
         var mayVoterHaveRestarted = term.Registry != 0 && term.Registry != electorate.Registry;
         if (mayVoterHaveRestarted && electorate.Find(Self) is null)
@@ -309,6 +361,9 @@ internal sealed class Proposer(
         // Its promises no longer count once the voters have changed, or this replica has promised a higher term.
         return term.Epoch != electorate.Epoch || term.Stamp < tail.Promised;
     }
+
+    private bool IsOfFailedVoter(Promise promise) =>
+        promise is { Tail: not null } && promise.Replica != Self && !peers.IsLive(peers.Find(promise.Replica));
 
     // True if another leader has committed, so the rounds of this one would be based on old data.
     private bool IsOvertaken(Term term) => Open?.Entry is { } entry
@@ -318,6 +373,6 @@ internal sealed class Proposer(
     private void End()
     {
         Open?.State = RoundState.InDoubt;
-        _term = null;
+        (_term, context.EstablishedTerm) = (null, VersionStamp.None);
     }
 }

@@ -17,6 +17,7 @@ public sealed class Quorum
     private readonly RenewedValues _renewed;
     private readonly Voter _voter;
     private readonly Proposer _proposer;
+    private readonly Fence _fence;
 
     internal Quorum(
         ReplicaContext context,
@@ -37,7 +38,11 @@ public sealed class Quorum
         _large = new(context, peers, Tail);
         var outOfOrder = new OutOfOrderWrites(context, registrations, peers, origins);
         _voter = new(context, Electorate, Tail, _large, outOfOrder, _renewed, stream);
-        _proposer = new(context, peers, Electorate, leadership, Tail, _large, _voter, stream);
+        Ballots = new(context, peers, stream, Electorate, Tail);
+        Commits = new(context, peers, origins, Electorate, Ballots);
+        _fence = new(context, origins, Tail, leadership);
+        var takeovers = new Takeovers(context, peers, origins, Electorate, leadership);
+        _proposer = new(context, peers, Electorate, leadership, Tail, _large, _voter, stream, takeovers, Ballots);
         Sequencer = new(
             context, peers, Electorate, leadership, _proposer, Tail, data.Writes, stream);
         Reads = new(context, registrations, Electorate, leadership, Tail, stream, contents);
@@ -47,6 +52,11 @@ public sealed class Quorum
     internal Tail Tail { get; }
 
     internal VoterRoll Roll { get; }
+
+    internal Ballots Ballots { get; }
+
+    /// <summary>Says when a reply at the default level may leave.</summary>
+    public Commits Commits { get; }
 
     /// <summary>Commits the rounds of commands above level leader.</summary>
     public Sequencer Sequencer { get; }
@@ -65,7 +75,8 @@ public sealed class Quorum
 
     /// <summary>True while this voter's answer or a WAITAOF waits for a sync, whatever the fsync policy is.</summary>
     public bool AwaitsSync =>
-        _voter.AwaitsSync || _definitions.AwaitsSync || Reserved.AwaitsSync || _stream.Syncs.AwaitsSync;
+        _voter.AwaitsSync || _definitions.AwaitsSync || Reserved.AwaitsSync || _stream.Syncs.AwaitsSync
+        || Ballots.AwaitsSync;
 
     /// <summary>Chooses the voters that a round asks first.</summary>
     public Thrift Thrift => _proposer.Thrift;
@@ -178,6 +189,8 @@ public sealed class Quorum
         _renewed.Tick();
         _stream.Documents.Tick();
         _voter.Tick();
+        Ballots.Tick();
+        Commits.Tick();
         _proposer.Tick();
         _definitions.Tick();
         Reads.Tick();
@@ -190,8 +203,14 @@ public sealed class Quorum
         if (!_stream.Documents.TryReceive(message))
             _renewed.Receive(message);
         _definitions.Receive(message);
-        switch (message is QuorumMessage sent ? _large.Receive(sent) : null)
+        switch (message is QuorumMessage sent ? _large.Receive(sent) : message)
         {
+            case CommitQuestion question:
+                Ballots.Receive(question);
+                break;
+            case CommitVote vote:
+                Commits.Receive(vote);
+                break;
             case Prepare question:
                 _voter.OnPrepare(question);
                 break;
@@ -228,10 +247,14 @@ public sealed class Quorum
         _stream.Syncs.SyncClaimed();
     }
 
-    private void Settle()
+    /// <summary>Takes every step that the inputs so far allow.</summary>
+    internal void Settle()
     {
+        Ballots.Settle();
+        _fence.Update(_voter.Waiting, _proposer.Promises);
         _voter.Settle();
         _proposer.Settle();
+        _fence.Update(_voter.Waiting, _proposer.Promises);
         Reads.Settle();
     }
 

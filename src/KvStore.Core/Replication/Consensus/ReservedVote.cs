@@ -27,10 +27,15 @@ internal sealed class ReservedVote(
         if (!isVoter || !KnowsWhatItAcknowledged)
             return;
         // A write outside consensus that no peer has is left out: the merge brings it back under another number.
-        tail.Suspend(peers.All
+        var available = peers.All
             .Where(peer => peer.Complete && peer.IsHeard && theirs.IsCurrent(peer.Replica))
             .Select(static peer => peer.Vector)
-            .Aggregate(VersionVector.Empty, VersionVector.Max));
+            .Aggregate(VersionVector.Empty, VersionVector.Max);
+        // It may have voted for all that it has of the term's stream.
+        var voted = context.Term is { Leader: var leader }
+            ? new VersionVector([new(leader, causality.Position()[leader])])
+            : VersionVector.Empty;
+        tail.Suspend(available, voted);
     }
 
     /// <summary>Returns a registry in which this replica has its vote again; null unless it may take it now.</summary>

@@ -9,6 +9,7 @@ namespace KvStore.Core.Replication.Consensus;
 internal sealed class Tail(
     ReplicaContext context, Registrations registrations, Origins origins, UndecidedRenewals renewals)
 {
+    private readonly SyncedValue<VersionStamp> _promised = context.Durability.Track(VersionStamp.None);
     private Proposal? _proposal;
     private ulong _lowestClock;
 
@@ -19,7 +20,9 @@ internal sealed class Tail(
     /// <summary>The state that this replica had as a voter, from its rebuild until it installs an epoch.</summary>
     public AcknowledgedItem? Suspended { get; set; }
 
-    public VersionStamp Promised { get; private set; }
+    public VersionStamp Promised { get => _promised.Written; private set => _promised.Written = value; }
+
+    public VersionStamp SyncedPromise => _promised.Synced;
 
     /// <summary>The number of the last committed mutation that is applied here without a gap.</summary>
     public long Committed => origins.AppliedOf(registrations.CommitOrigin);
@@ -132,13 +135,15 @@ internal sealed class Tail(
 
     /// <summary>Logs <see cref="Suspended"/>.</summary>
     /// <param name="available">Limits the position, except for its committed entries.</param>
-    public void Suspend(VersionVector available)
+    /// <param name="voted">The writes of a term's stream that it may have voted for.</param>
+    public void Suspend(VersionVector available, VersionVector voted)
     {
         var last = Math.Max(_acknowledged.Entry, Undecided.Number);
         // An entry that forgets this replica, or the empty one after it, may need its vote to be committed.
         var kept = Proposal is { Entry.Count: 1 } proposal && proposal.Entry.First == last ? proposal : null;
         var origin = registrations.CommitOrigin;
-        var position = VersionVector.Min(_acknowledged.Position, available).Where(mark => mark.Key != origin)
+        var position = VersionVector.Max(VersionVector.Min(_acknowledged.Position, available), voted)
+            .Where(mark => mark.Key != origin)
             .Append(new(origin, new OriginMark(kept is null ? last : last - 1, Clock: 0)));
         Suspended = new(context.Identity.ReplicaId, new(position), _hasStoredOwnForgetting, kept);
         context.Outbox.Persist(Suspended);

@@ -35,6 +35,9 @@ internal sealed class Term(VersionStamp stamp, ulong epoch)
 
     public ulong Epoch => epoch;
 
+    /// <summary>The claim for which it takes over the stream; 0 for a term that only commits entries.</summary>
+    public long Claim { get; init; }
+
     public TermPhase Phase { get; private set; } = new Preparing([]);
 
     /// <summary>The last round that each voter has acknowledged.</summary>

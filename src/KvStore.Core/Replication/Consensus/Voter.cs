@@ -32,6 +32,9 @@ internal sealed class Voter(
     /// <summary>Whether a leader waits for the log to be synced, whatever the policy.</summary>
     public bool AwaitsSync => _unsynced.Count > 0;
 
+    /// <summary>The question that waits for missing mutations; null for none.</summary>
+    public Accept? Waiting => _waiting?.Question;
+
     private IncarnationId Self => context.Identity.Incarnation;
 
     public void OnPrepare(Prepare question)

@@ -1,3 +1,4 @@
+using KvStore.Core.Memory;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Context;
@@ -13,11 +14,13 @@ internal sealed class ReplicaContext
 {
     private long _tickedMs;
     private long? _lateTickMs;
+    private bool _hasOnlyOneReplica = true;
 
     public ReplicaContext(ReplicaSettings settings, ReplicaIdentity identity, ulong hashSeed)
     {
         (Settings, Identity, HashSeed, Time) = (settings, identity, hashSeed, new(settings));
         Durability = new(this);
+        Unsynced = new(this);
         (Reservation, Watermark) = (new(this), new(this));
         Outbox = new(settings.Durable, () => Reservation.IsExceeded);
         (StoredDefinitions, StoredMapEpoch) = (Durability.Track(0UL), Durability.Track(0L));
@@ -36,6 +39,8 @@ internal sealed class ReplicaContext
     public ClockReservation Reservation { get; }
 
     public Durability Durability { get; }
+
+    public UnsyncedVotes Unsynced { get; }
 
     public Watermark Watermark { get; }
 
@@ -105,6 +110,18 @@ internal sealed class ReplicaContext
     /// <summary>The view of the leadership that statuses report. Written by the election.</summary>
     public LeaderView Leader { get; set; }
 
+    /// <summary>The last committed record of this database; null for none. Written by <see cref="Boundaries"/>.</summary>
+    public TermRecord? Term { get => field?.Generation == Registry.Generation ? field : null; set; }
+
+    /// <summary>The term in which this replica may run commands, if any. Written by <see cref="Proposer"/>.</summary>
+    public VersionStamp EstablishedTerm { get; set; }
+
+    /// <summary>True from protocol 21 on. A record may arrive before this replica has synced that version.</summary>
+    public bool UsesTerms => Term is not null || ActiveProtocol >= ProtocolVersion.Terms;
+
+    /// <summary>True if a leader needs a term. The only replica does without, so that a full disk stops no read.</summary>
+    public bool NeedsMajority => UsesTerms && !(_hasOnlyOneReplica && LeastVoters <= 1);
+
     /// <summary>The log's last promise to wait for copies; null for none. Written by <see cref="CopyWait"/>.</summary>
     public CopyWaitItem? CopyPromise { get; set; }
 
@@ -122,7 +139,11 @@ internal sealed class ReplicaContext
     public SlotMap Map { get; set; } = SlotMap.Initial;
 
     /// <summary>The registered replicas. Written by <see cref="Registrations"/>.</summary>
-    public ReplicaRegistry Registry { get; set; } = ReplicaRegistry.Empty;
+    public ReplicaRegistry Registry
+    {
+        get;
+        set => (field, _hasOnlyOneReplica) = (value, value.Current.Count() + value.ReservedVotes.Count() <= 1);
+    } = ReplicaRegistry.Empty;
 
     /// <summary>The number of seeds that count as voters. Written by <see cref="VoterSetting"/>.</summary>
     public int? OwnSeeds { get; set; }
@@ -151,6 +172,12 @@ internal sealed class ReplicaContext
 
     /// <summary>The protocol versions that statuses and heartbeats report.</summary>
     public ProtocolReport Protocol() => StoredProtocol.Report;
+
+    /// <summary>
+    /// Stands for a registry in the answers of a sync session. A session brings commits without their records, so both
+    /// sides must know the same last one.
+    /// </summary>
+    public ulong WithTerm(ulong registry) => Term is { } record ? ByteHash.Mix(registry, (ulong)record.Number) : registry;
 
     public void Advance(long wallMs, long monotonicMs)
     {

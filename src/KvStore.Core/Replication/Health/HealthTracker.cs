@@ -76,6 +76,12 @@ public sealed partial class HealthTracker
     /// <summary>Unlike <see cref="Own"/>, it is current between ticks, as after a pause.</summary>
     internal bool MajorityAnswers => All.Count(node => node.Report is not null && Votes(node.Node)) >= Needed;
 
+    /// <summary>True if this replica and the voters that are not absent are a majority.</summary>
+    internal bool IsMajorityPresent => All.Count(node => node.IsPresent && Votes(node.Node)) >= Needed;
+
+    /// <summary>True if they have been none for the timeout. A refused connection may only be a proxy's restart.</summary>
+    internal bool HasLostMajority => All.Count(node => Votes(node.Node) && node.WasInContact) < Needed;
+
     private IncarnationId Self => _context.Identity.Incarnation;
 
     /// <summary>The record of another node. One that is not known is absent.</summary>

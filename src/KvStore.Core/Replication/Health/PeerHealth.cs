@@ -152,6 +152,9 @@ public sealed partial class PeerHealth
         _ => 4,
     };
 
+    /// <summary>True if it is present, or was within the timeout and has stopped since.</summary>
+    internal bool WasInContact => _contact.IsWithin(Times.TimeoutMs);
+
     internal IncarnationId Node { get; }
 
     /// <summary>Its cluster member; null once that is removed, or runs another incarnation.</summary>

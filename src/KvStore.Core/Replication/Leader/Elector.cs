@@ -1,3 +1,5 @@
+using KvStore.Core.Versioning;
+
 namespace KvStore.Core.Replication.Leader;
 
 // Writes run on one elected replica, as in primary-copy replication. Unlike Raft's, the election needs no majority, so
@@ -52,6 +54,7 @@ internal sealed class Elector
     private readonly Handover _handover;
     private readonly Succession _succession;
     private long _claims;
+    private long _readyClaim;
     private long _claimedAtMs = -1;
 
     // When this replica made its claim, or began to wait for another's.
@@ -93,7 +96,10 @@ internal sealed class Elector
     public bool IsClaiming => View.IsClaimOf(Self);
 
     /// <summary>True if commands may run here now. After a pause, the followers may have moved on.</summary>
-    public bool IsLeading => View.IsActive && _context.Stage.IsServing && !HasPaused;
+    public bool IsLeading => View.IsActive && _context.Stage.IsServing && !HasPaused && HasTerm;
+
+    /// <summary>True if this replica has caught up and a majority follows its claim, so that it should get a term.</summary>
+    public bool WantsTerm => IsClaiming && _readyClaim == View.Claim;
 
     /// <summary>The peer that this replica follows; null if it leads or waits for a leader.</summary>
     public Peer? Followed => Role == Role.Following ? _peers.Find(View.Leader) : null;
@@ -109,6 +115,8 @@ internal sealed class Elector
     private long RunningMs => _context.RunningMs;
 
     private bool HasPaused => _context.HasPaused && _peers.HasMembers;
+
+    private bool HasTerm => !_context.NeedsMajority || _context.EstablishedTerm != VersionStamp.None;
 
     private bool IsAwaitingCandidate => Role == Role.Waiting && View.Leader != IncarnationId.None;
 
@@ -165,6 +173,9 @@ internal sealed class Elector
 
     /// <inheritdoc cref="Takeover.LastOf"/>
     public long? LastHandedOverBy(IncarnationId peer) => _takeover.LastOf(peer);
+
+    /// <inheritdoc cref="Takeover.HasAllOf"/>
+    public bool HasHandedOverFrom(TermRecord record) => _takeover.HasAllOf(record);
 
     /// <summary>An operator has chosen a successor. The leader hands over if that is live and eligible.</summary>
     public void HandOver(IncarnationId successor)
@@ -284,6 +295,8 @@ internal sealed class Elector
     // Rules 3 to 5, for a replica that claims the role.
     private void Lead()
     {
+        if (Role == Role.Leading && _context.NeedsMajority)
+            CheckMajority();
         if (_candidates.BestClaimant() is { } rival && _candidates.HasBetterClaim(rival))
             Follow(rival);
         else if (!IsEligible && _succession.FindReplacement() is { } successor)
@@ -301,8 +314,17 @@ internal sealed class Elector
         // Far behind, it would lose increments by starting and block commands by waiting.
         if (waitedMs >= _context.Times.PatienceMs && ahead.Find(_candidates.MayLead) is { } successor)
             Await(successor.Replica);
-        else if (isDone)
+        else if (isDone || WantsTerm)
             Activate(live);
+    }
+
+    // As with Raft's CheckQuorum. The others may have a new leader, so its reads would be stale.
+    private void CheckMajority()
+    {
+        if (!_peers.Health.IsMajorityPresent)
+            Claim();
+        else if (!HasTerm)
+            Report(View with { IsActive = false });
     }
 
     private void Follow(Peer claimant)
@@ -317,14 +339,19 @@ internal sealed class Elector
     {
         _takeover.Forget();
         _handover.Begin();
+        _context.EstablishedTerm = VersionStamp.None;
         _sinceMs = _claimedAtMs = RunningMs;
         Report(View with { Leader = Self, Claim = ++_claims, IsActive = false });
     }
 
     private void Activate(List<Peer> live)
     {
+        if (_context.NeedsMajority && !WantsTerm && !_takeover.HasMajority)
+            return;
         _handover.Conclude(live);
-        Report(View with { IsActive = true });
+        _readyClaim = View.Claim;
+        if (HasTerm && (_peers.Health.IsMajorityPresent || !_context.NeedsMajority))
+            Report(View with { IsActive = true });
     }
 
     private void LookTo(IncarnationId leader, long claim)

@@ -77,6 +77,8 @@ internal sealed class Handover(ReplicaContext context, Peers peers, MutationStre
     private void Propose(Peer lost, List<Peer> live)
     {
         var last = Boundaries.Of(lost.Replica);
+        if (context.Term is not null)
+            return;
         if (!stream.CopyWait.HasBoundaries || last is { Phase: not BoundaryPhase.Lifted })
             return;
         if (!MayRecord(lost.Replica, live))

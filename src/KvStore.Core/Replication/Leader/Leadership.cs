@@ -32,6 +32,9 @@ public sealed class Leadership
     /// <summary>True if this replica has the role, even if it may not run commands yet.</summary>
     public bool IsClaiming => _election.IsClaiming;
 
+    /// <inheritdoc cref="ReplicaContext.UsesTerms"/>
+    public bool UsesTerms => _context.UsesTerms;
+
     /// <summary>The peer that this replica follows; null if it has the role itself, or during an election.</summary>
     public IncarnationId? Followed => IsBeingDeposed ? null : _election.Followed?.Replica;
 
@@ -114,6 +117,9 @@ public sealed class Leadership
     /// <inheritdoc cref="Elector.IsRetiring"/>
     internal bool IsRetiring { get => _election.IsRetiring; set => _election.IsRetiring = value; }
 
+    /// <inheritdoc cref="Elector.WantsTerm"/>
+    internal bool WantsTerm => _election.WantsTerm;
+
     internal Connectivity Connectivity { get; }
 
     private IncarnationId Self => _context.Identity.Incarnation;
@@ -153,7 +159,8 @@ public sealed class Leadership
     /// <summary>Whether this leader has all that a former one has written for links which have ended.</summary>
     public bool HasAllWritesOf(IncarnationId leader)
     {
-        if (leader == Self)
+        // A term has adopted all earlier streams.
+        if (leader == Self || _context.Term is not null)
             return true;
         if (HasBoundary(leader))
             return AppliedOf(leader) >= _origins.Boundaries.LimitOf(leader);
@@ -216,6 +223,9 @@ public sealed class Leadership
         var isTakingOver = peer.Leader.Leader == peer.Replica && !peer.Leader.IsActive;
         return isTakingOver || peer.Leader.Leader == Self;
     }
+
+    /// <inheritdoc cref="Takeover.HasAllOf"/>
+    internal bool HasHandedOverFrom(TermRecord record) => _election.HasHandedOverFrom(record);
 
     internal MajorityView Among(IReadOnlyList<RegisteredReplica> voters, int size) =>
         MajorityView.Of(_context, _peers, _election, voters, size);

@@ -19,16 +19,30 @@ namespace KvStore.Core.Replication.Leader;
 /// </summary>
 internal sealed class Takeover(ReplicaContext context, Peers peers, Causality causality, SyncScheduler scheduler)
 {
-    // What each peer had applied when it first followed the claim.
-    private readonly Dictionary<IncarnationId, VersionVector> _targets = [];
+    // The status with which each peer first followed the claim.
+    private readonly Dictionary<IncarnationId, ReplicaStatus> _targets = [];
+
+    /// <summary>True once a majority has followed. Until then a new term could only disturb a working leader.</summary>
+    public bool HasMajority => peers.Health.AreMajority(_targets.Keys);
 
     /// <summary>Forgets who has followed.</summary>
     public void Forget() => _targets.Clear();
 
-    public void OnFollowed(ReplicaStatus status) => _targets.TryAdd(status.Replica, status.Applied);
+    public void OnFollowed(ReplicaStatus status) => _targets.TryAdd(status.Replica, status);
 
     /// <summary>A peer's own last mutation when it first followed the claim; null if it has not followed.</summary>
-    public long? LastOf(IncarnationId peer) => _targets.GetValueOrDefault(peer)?[peer].Number;
+    public long? LastOf(IncarnationId peer) => _targets.GetValueOrDefault(peer)?.Applied[peer].Number;
+
+    /// <summary>Whether a term's leader has stepped down for this claim, and all that it wrote before is here.</summary>
+    public bool HasAllOf(TermRecord record)
+    {
+        if (_targets.GetValueOrDefault(record.Leader) is not { } status)
+            return false;
+        // It may have begun that term after it followed.
+        if (status.Vote.Promised < record.Term && status.Term?.Term != record.Term)
+            return false;
+        return causality.Covers(new([new(record.Leader, status.Applied[record.Leader])]));
+    }
 
     /// <summary>Fetches the missing writes, and returns true once commands may run.</summary>
     /// <param name="live">The peers that take part in the election.</param>
@@ -38,8 +52,9 @@ internal sealed class Takeover(ReplicaContext context, Peers peers, Causality ca
     {
         var times = context.Times;
         foreach (var peer in live.Where(IsAhead))
-            causality.Fetch(_targets[peer.Replica], peer.Replica);
-        var hasMajority = peers.Health.AreMajority(_targets.Keys.Where(peer => causality.Covers(_targets[peer])));
+            causality.Fetch(_targets[peer.Replica].Applied, peer.Replica);
+        var hasMajority = peers.Health.AreMajority(
+            _targets.Keys.Where(peer => causality.Covers(_targets[peer].Applied)));
         var awaited = waitedMs < times.GraceMs ? live : live.FindAll(peer => IsWorthWaitingFor(peer, hasMajority));
         ahead = awaited.FindAll(IsAhead);
         var unheard = awaited.FindAll(peer => !_targets.ContainsKey(peer.Replica));
@@ -65,7 +80,8 @@ internal sealed class Takeover(ReplicaContext context, Peers peers, Causality ca
         return leader == context.Identity.Incarnation || !peers.Health.Of(leader).HasOutage;
     }
 
-    private bool IsAhead(Peer peer) => _targets.TryGetValue(peer.Replica, out var target) && !causality.Covers(target);
+    private bool IsAhead(Peer peer) =>
+        _targets.TryGetValue(peer.Replica, out var target) && !causality.Covers(target.Applied);
 
     // A peer cannot send what it cannot log, and has acknowledged none of that. One that is only slow or loses messages
     // is awaited, because it may be the former leader.

@@ -177,7 +177,8 @@ internal sealed class Bootstrap(
     {
         if (_target is not var (chosen, applied) || !_donors.CanStillDonate(chosen, best: donor))
             _target = (donor, applied = donor.Vector);
-        if (stream.Origins.Vector().Covers(applied))
+        // The donor may have yet to learn of a boundary.
+        if (context.UsesTerms ? stream.Causality.Covers(applied) : stream.Origins.Vector().Covers(applied))
         {
             BecomeReady();
             return;

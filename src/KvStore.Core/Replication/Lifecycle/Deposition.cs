@@ -13,7 +13,7 @@ internal sealed class Deposition(
     {
         get
         {
-            if (context.CopyPromise is not { Origin: var origin })
+            if (context.CopyPromise is not { Origin: var origin } || context.UsesTerms)
                 return false;
             var live = peers.All.Where(peers.IsLive).ToList();
             if (live.Count == 0 || live.Exists(static peer => peer.Status!.Leader.IsActive))
@@ -31,7 +31,7 @@ internal sealed class Deposition(
             return;
         foreach (var peer in peers.All)
         {
-            if (peer.Status is { Boundaries.Count: > 0 } status && !peers.HasDivergentHistory(peer))
+            if (peer.Status is { } status && !peers.HasDivergentHistory(peer))
                 Adopt(status);
         }
         // It has left the election, and a proposal would keep it from loading.
@@ -41,11 +41,14 @@ internal sealed class Deposition(
             KeepWrites();
         if (context.Stage is not { IsComplete: true, Truncation: null })
             return;
-        foreach (var boundary in Boundaries.All)
+        foreach (var boundary in Boundaries.Decided.Concat(Boundaries.All))
         {
-            if (boundary.Phase == BoundaryPhase.Recorded)
+            if (boundary.Phase == BoundaryPhase.Recorded && context.Stage.Truncation is null)
                 Heed(boundary);
         }
+        // A successor will end this stream, and must not drop the writes at level one that follow.
+        if (context.Term?.Leader == context.Identity.Incarnation && context.NeedsMajority && peers.Health.HasLostMajority)
+            rebuild.BeginIncarnation();
     }
 
     /// <summary>Keeps the writes that it was to drop, because no peer can repair their keys.</summary>
@@ -53,10 +56,11 @@ internal sealed class Deposition(
     {
         if (context.Stage.Truncation is not { } truncation)
             return;
-        if (Boundaries.Of(truncation.Origin) is { } boundary)
+        var isDecided = Boundaries.IsDecided(truncation.Origin);
+        if (!isDecided && Boundaries.Of(truncation.Origin) is { } boundary)
             Lift(boundary);
         // No vector says what it lacks, so the keyspace must not pass for a complete one of its generation.
-        if (context.Stage.IsPartlyTruncated)
+        if (context.Stage.IsPartlyTruncated || isDecided)
             context.Stage.Rebuild();
         context.Stage.EndTruncation();
     }
@@ -66,6 +70,8 @@ internal sealed class Deposition(
     {
         foreach (var boundary in status.Boundaries.Where(static b => !Boundaries.IsProposal(b)))
             Boundaries.Merge(boundary);
+        if (status.Term is { } record)
+            Boundaries.Adopt(record);
     }
 
     private void Heed(Boundary boundary)
@@ -73,7 +79,7 @@ internal sealed class Deposition(
         var tail = stream.Origins.CountBeyond(boundary);
         // Only a log that is whole, and that has the promise, can show that.
         var isUnacknowledged = context.Stage.Salvage is null && stream.CopyWait.IsUnacknowledgedBeyond(boundary);
-        if (tail > 0 && !isUnacknowledged)
+        if (tail > 0 && !isUnacknowledged && !Boundaries.IsDecided(boundary.Origin))
         {
             Lift(boundary);
             return;
@@ -88,6 +94,8 @@ internal sealed class Deposition(
     // A write of another origin that a dropped one has replaced must come back from a peer, or from the backlog.
     private bool MayCoverLastCopy(IncarnationId dropped)
     {
+        if (Boundaries.IsDecided(dropped))
+            return false;
         var live = peers.All.Where(peers.IsLive).ToList();
         // Until the next leader is heard, an unheard peer may have everything.
         if (!live.Exists(Candidates.Claims))

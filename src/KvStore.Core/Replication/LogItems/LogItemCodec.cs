@@ -72,6 +72,10 @@ public static class LogItemCodec
         new ByteFormat<LogItem, TruncationItem>(38, TruncationItem.WriteFields, TruncationItem.ReadFields),
         new ByteFormat<LogItem, DatabaseFlushItem>(
             39, Write, static (ref from) => new(from.Version(), from.Database())),
+        new ByteFormat<LogItem, TermItem>(
+            40, static (to, item) => item.Record.Write(to), static (ref from) => new(TermRecord.Read(ref from))),
+        new ByteFormat<LogItem, BootItem>(
+            41, static (to, item) => to.UInt64(item.Boot), static (ref from) => new(from.UInt64())),
         new ByteFormat<LogItem, AcknowledgedItem>(26, Write, ReadAcknowledged),
         new ByteFormat<LogItem, ProtocolItem>(
             20, Write, static (ref from) => new(from.Byte(), from.UInt64(), from.Byte())));

@@ -84,7 +84,8 @@ public sealed class Definitions
         _context.Stage is { NeedsDonor: true } or { Salvage.IsPooled: true } || _peers.Serving().Any();
 
     // A former leader that starts does not know yet whether its last changes are beyond a boundary.
-    private bool MayRevokeIndexChanges => _context.CopyPromise is not null && !_context.Stage.IsServing;
+    private bool MayRevokeIndexChanges =>
+        (_context.CopyPromise is not null || _context.UsesTerms) && !_context.Stage.IsServing;
 
     /// <summary>Stores users, all or none. Empty rules delete one. Returns null, or an error line.</summary>
     public string? PutUsers(params IReadOnlyList<(string Name, string Rules)> changes) =>

@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace KvStore.Core.Replication.MutationStreams;
 
 // A leader that fails may have logged writes that no peer received. With CopyWait no client was told of them, and
@@ -15,6 +17,15 @@ namespace KvStore.Core.Replication.MutationStreams;
 //
 // No rule depends on time. A write is dropped only if every process that could have confirmed it is a witness of the
 // boundary, and a witness confirms nothing beyond it.
+//
+// Those are the rules of protocol 20. From 21 on, consensus decides each boundary, and none is lifted (Commits).
+
+/// <summary>A limit on an origin's mutations while its boundary is being decided (<see cref="Fence"/>).</summary>
+/// <param name="Origin">The previous leader.</param>
+/// <param name="Number">Its last mutation that this replica takes.</param>
+/// <param name="IsEnd">True if a proposed record ends the stream there, so that nobody waits for the rest.</param>
+[StructLayout(LayoutKind.Auto)]
+internal readonly record struct ExpectedLimit(IncarnationId Origin, long Number, bool IsEnd);
 
 /// <summary>The last boundary of each lost leader. Those of two replicas merge in any order.</summary>
 internal sealed class Boundaries(ReplicaContext context, Dictionary<IncarnationId, OriginProgress> progress)
@@ -22,7 +33,12 @@ internal sealed class Boundaries(ReplicaContext context, Dictionary<IncarnationI
     /// <summary>The writes of a leader that stays away for more failovers than this merge when it returns.</summary>
     private const int MaxBoundaries = 16;
 
-    /// <summary>Newest first.</summary>
+    private ExpectedLimit? _expected;
+
+    /// <summary>Those of the last record.</summary>
+    public IReadOnlyList<Boundary> Decided => context.Term?.Boundaries ?? [];
+
+    /// <summary>Those of protocol 20, newest first.</summary>
     public IReadOnlyList<Boundary> All { get; private set; } = [];
 
     /// <summary>A proposal binds only the process that has answered it, and so is not logged.</summary>
@@ -33,15 +49,9 @@ internal sealed class Boundaries(ReplicaContext context, Dictionary<IncarnationI
 
     public static bool IsProposal(Boundary boundary) => boundary.Phase == BoundaryPhase.Proposed;
 
-    public Boundary? Of(IncarnationId origin)
-    {
-        for (var i = 0; i < All.Count; i++)
-        {
-            if (All[i].Origin == origin)
-                return All[i];
-        }
-        return null;
-    }
+    public Boundary? Of(IncarnationId origin) => Find(Decided, origin) ?? Find(All, origin);
+
+    public bool IsDecided(IncarnationId origin) => Find(Decided, origin) is not null;
 
     public bool IsRecorded(IncarnationId origin) => Of(origin) is { Phase: BoundaryPhase.Recorded };
 
@@ -52,8 +62,49 @@ internal sealed class Boundaries(ReplicaContext context, Dictionary<IncarnationI
     public long LimitOf(IncarnationId origin) =>
         Of(origin) is { Phase: not BoundaryPhase.Lifted } boundary ? boundary.End.Number : long.MaxValue;
 
+    /// <summary>The same, or less during an election.</summary>
+    public long TakenUpTo(IncarnationId origin) =>
+        _expected is { } limit && limit.Origin == origin ? Math.Min(limit.Number, LimitOf(origin)) : LimitOf(origin);
+
+    /// <summary>The last mutation of an origin that is worth waiting for.</summary>
+    public long EndOf(IncarnationId origin)
+    {
+        if (IsRecorded(origin))
+            return LimitOf(origin);
+        return _expected is { IsEnd: true } limit && limit.Origin == origin ? limit.Number : long.MaxValue;
+    }
+
     /// <summary>Whether a replica with this vector has writes that this one must not take.</summary>
-    public bool AreCrossedBy(VersionVector vector) => All.Any(b => vector[b.Origin].Number > LimitOf(b.Origin));
+    public bool AreCrossedBy(VersionVector vector) =>
+        Decided.Concat(All).Any(b => vector[b.Origin].Number > LimitOf(b.Origin));
+
+    /// <summary>Takes and logs a committed record, unless a later one is known.</summary>
+    public void Adopt(TermRecord record)
+    {
+        if (record.Generation != context.Registry.Generation || !Restore(record))
+            return;
+        context.StoredProtocol.Require(ProtocolVersion.Terms);
+        context.Outbox.PersistNow(new TermItem(record));
+        context.NeedsTick = true;
+    }
+
+    /// <summary>As <see cref="Adopt"/>, without the log. False if nothing has changed.</summary>
+    public bool Restore(TermRecord record)
+    {
+        if (context.Term is { } known && known.Generation == record.Generation && known.Number >= record.Number)
+            return false;
+        (context.Term, _expected, Changes) = (record, null, Changes + 1);
+        SetLimits();
+        return true;
+    }
+
+    public void Expect(ExpectedLimit? limit)
+    {
+        if (_expected == limit)
+            return;
+        _expected = limit;
+        SetLimits();
+    }
 
     /// <summary>Takes and logs a boundary, unless a later one is known.</summary>
     public void Merge(Boundary boundary)
@@ -70,15 +121,30 @@ internal sealed class Boundaries(ReplicaContext context, Dictionary<IncarnationI
     /// <summary>As <see cref="Merge"/>, without the log. False if nothing has changed.</summary>
     public bool Restore(Boundary boundary)
     {
-        if (Of(boundary.Origin) is { } known && !boundary.Outranks(known))
+        if (Find(All, boundary.Origin) is { } known && !boundary.Outranks(known))
             return false;
         var merged = All.Where(other => other.Origin != boundary.Origin).Append(boundary)
             .OrderByDescending(static other => (other.AtMs, other.Origin)).Take(MaxBoundaries).ToList();
         if (merged.SequenceEqual(All))
             return false;
         (All, Changes) = (merged, Changes + 1);
-        foreach (var (origin, held) in progress)
-            held.Limit = LimitOf(origin);
+        SetLimits();
         return true;
+    }
+
+    private static Boundary? Find(IReadOnlyList<Boundary> boundaries, IncarnationId origin)
+    {
+        for (var i = 0; i < boundaries.Count; i++)
+        {
+            if (boundaries[i].Origin == origin)
+                return boundaries[i];
+        }
+        return null;
+    }
+
+    private void SetLimits()
+    {
+        foreach (var (origin, held) in progress)
+            held.Limit = TakenUpTo(origin);
     }
 }

@@ -75,11 +75,12 @@ public sealed class Causality
     {
         if (!IsMissing(origin, number) || _origins.Find(origin) is { IsClosed: true })
             return false;
-        return !_origins.Boundaries.IsRecorded(origin) || IsMissing(origin, _origins.Boundaries.LimitOf(origin));
+        return IsMissing(origin, _origins.Boundaries.EndOf(origin));
     }
 
     private bool IsLeftBehind(IncarnationId holder) =>
-        _origins.Boundaries.IsRecorded(holder) || (_peers.Find(holder) is { } peer && _peers.IsForgotten(peer));
+        _origins.Boundaries.EndOf(holder) != long.MaxValue
+        || (_peers.Find(holder) is { } peer && _peers.IsForgotten(peer));
 
     private bool IsAnyMissing(VersionVector position) => position.Any(mark => IsMissing(mark.Key, mark.Value.Number));
 

@@ -103,7 +103,7 @@ public sealed class CopyWait
     public bool HasWitnesses => _witnesses.Length > 0;
 
     /// <summary>True if a failover has a boundary and receipts.</summary>
-    public bool HasBoundaries => Mode != CopyMode.Off;
+    public bool HasBoundaries => Mode != CopyMode.Off || _context.UsesTerms;
 
     /// <summary>True if <see cref="RenewPromise"/> must precede the next reply that waits.</summary>
     public bool IsPromiseOutdated => MayPromise ? Logged?.Origin != _origin : Logged is not null;
@@ -227,7 +227,8 @@ public sealed class CopyWait
     {
         if (Mode == CopyMode.Off)
             return CopyState.Off;
-        if (!_isOverdue)
+        // With terms, only writes at level one wait here, and only if the setting asks for that.
+        if (!_isOverdue || (_context.UsesTerms && Mode == CopyMode.Auto))
             return CopyState.On;
         return RefusesAlone ? CopyState.Refusing : CopyState.Alone;
     }

@@ -9,6 +9,7 @@ internal sealed partial class MutationStream
     /// <summary>A replica that has loaded fetches this many of each origin, for the requests in flight.</summary>
     private const int MutationsAfterLoad = 64;
 
+    private readonly Reordering _delayed = new();
     private IncarnationId _ownReceiptsOf;
 
     // What a loading replica has from its donor so far is as of this clock; anything older that matters comes with a
@@ -37,10 +38,41 @@ internal sealed partial class MutationStream
         if (isRepeat && CopyWait.HasBoundaries)
             return;
         context.Counters.Received += message.Count;
+        if (IsAheadOfLeadersGap(message))
+            Delay(message);
+        else
+            TakeIfAllowed(message);
+        TakeDelayed();
+    }
+
+    private void TakeIfAllowed(Mutations message)
+    {
         if (MayTake(message) && contents.LoadLimit.Admit(message.Records.Length))
             Take(message);
         else
             context.Counters.Late += message.Count;
+    }
+
+    private bool IsAheadOfLeadersGap(Mutations message)
+    {
+        if (context.Term is not { } record || !context.Stage.IsComplete)
+            return false;
+        var isOfLeader = message.Origin == record.Leader || message.Origin == context.Leader.Leader;
+        return isOfLeader && message.First > Origins.AppliedOf(message.Origin) + 1;
+    }
+
+    private void Delay(Mutations message)
+    {
+        _delayed.Add(message);
+        var progress = Origins.Of(message.Origin);
+        progress.Announce(message.Last);
+        Backfills.NoteReceived(message.Origin, progress, progress.Applied);
+    }
+
+    private void TakeDelayed()
+    {
+        while (_delayed.Take(Origins.AppliedOf(_delayed.Origin)) is { } next)
+            TakeIfAllowed(next);
     }
 
     private void Take(Mutations message)
@@ -60,7 +92,8 @@ internal sealed partial class MutationStream
             progress.Add(message.First, message.Last, clock);
             Keep(message);
             context.Outbox.Persist(new MutationsItem(message));
-            NoteTerm(message, progress);
+            if (NoteTerm(message, progress) is { } record)
+                Origins.Boundaries.Adopt(record);
             _acknowledge.Add(message.Origin);
             ForwardedWaits.Answer();
             contents.Renewals.OnApplied(message.Origin, progress.Applied);
@@ -129,7 +162,8 @@ internal sealed partial class MutationStream
         // A peer would refuse what was left out.
         if (!isWhole)
             return;
-        NoteTerm(message, progress);
+        if (NoteTerm(message, progress) is { } first)
+            Origins.Boundaries.Restore(first);
         // A merge must reach the peers whole, and these records are in the reader's buffer.
         if (context.Stage.HasUnmergedWrites)
             _backlog.AddAnySize(message with { Records = message.Records.ToArray() });
@@ -195,7 +229,9 @@ internal sealed partial class MutationStream
     /// </summary>
     public void RequestOwnReceipts(List<Peer> live)
     {
-        if (context.CopyPromise is not { Origin: var origin } || origin == _ownReceiptsOf || !CopyWait.HasBoundaries)
+        if ((context.Term?.Leader ?? context.CopyPromise?.Origin) is not { } origin)
+            return;
+        if (origin == _ownReceiptsOf || !CopyWait.HasBoundaries)
             return;
         var last = origin == context.Identity.Incarnation ? 0 : Origins.AppliedOf(origin);
         if (last == 0 || _backlog.EndingAt(origin, last).Count > 0)
@@ -234,7 +270,7 @@ internal sealed partial class MutationStream
         // Voters that were forgotten may go on committing, under the numbers that the others use too.
         if (message.Origin == peers.Registrations.CommitOrigin)
             return peers.Registry.IsCurrent(message.Sender);
-        if (message.Last > Origins.Boundaries.LimitOf(message.Origin))
+        if (message.Last > Origins.Boundaries.TakenUpTo(message.Origin))
             return false;
         // A late registration costs nothing: what was refused shows as a gap, and is asked for again.
         return peers.Registry.IsCurrent(message.Origin)
@@ -250,10 +286,13 @@ internal sealed partial class MutationStream
             sender == context.Identity.Incarnation ? forgotten.Aggregate(decided, Origins.CutOff) : decided);
     }
 
-    private void NoteTerm(Mutations message, OriginProgress progress)
+    // Returns the record with which the message begins a term; null for none.
+    private TermRecord? NoteTerm(Mutations message, OriginProgress progress)
     {
-        if (message.Origin == peers.Registrations.CommitOrigin)
-            progress.Terms.Note(message);
+        if (message.Origin != peers.Registrations.CommitOrigin)
+            return null;
+        progress.Terms.Note(message);
+        return TermRecord.Of(message);
     }
 
     private static ulong ClockOfFirst(Mutations message)

@@ -167,6 +167,7 @@ internal sealed partial class MutationStream(
     /// <summary>Time has passed.</summary>
     public void Tick()
     {
+        TakeDelayed();
         Window.Tick();
         CopyWait.Tick();
         Confirmations.Tick();
@@ -276,6 +277,7 @@ internal sealed partial class MutationStream(
     public void Clear()
     {
         _acknowledge.Clear();
+        _delayed.Clear();
         Backfills.Clear();
         Window.Clear();
         Receipts.Clear();

@@ -61,7 +61,7 @@ internal sealed class Origins(ReplicaContext context, Registrations registration
     public OriginProgress Of(IncarnationId origin)
     {
         if (!_others.TryGetValue(origin, out var progress))
-            _others.Add(origin, progress = new OriginProgress { Limit = Boundaries.LimitOf(origin) });
+            _others.Add(origin, progress = new OriginProgress { Limit = Boundaries.TakenUpTo(origin) });
         return progress;
     }
 

@@ -19,7 +19,8 @@ internal sealed class TermStarts
     {
         var records = entry.Records.Span;
         if (entry.Count == 1
-            && EntryRecord.Read(ref records, entry.Origin) is { Kind: RecordKind.Receipt, Value.IsEmpty: true } record)
+            && EntryRecord.Read(ref records, entry.Origin) is { Kind: RecordKind.Receipt } record
+            && (record.Value.IsEmpty || TermRecord.Begins(record.Value)))
             Add(entry.First, record.WrittenClock);
     }
 

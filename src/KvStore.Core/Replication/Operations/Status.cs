@@ -81,7 +81,14 @@ public sealed class Status
     public long LastNumber => _stream.Origins.Pending.Last;
 
     /// <summary>Where the writes of lost leaders end.</summary>
-    public IReadOnlyList<Boundary> Boundaries => _stream.Origins.Boundaries.All;
+    public IReadOnlyList<Boundary> Boundaries =>
+        [.. _stream.Origins.Boundaries.Decided, .. _stream.Origins.Boundaries.All];
+
+    /// <summary>The last committed record of a term; null for none.</summary>
+    public TermRecord? Term => _context.Term;
+
+    /// <inheritdoc cref="ReplicaStatus.IsInDoubt"/>
+    public bool IsInDoubt => _context.Unsynced.IsInDoubt;
 
     /// <summary>Grows with each mutation that is accepted here, or applied for a peer.</summary>
     public long Changes => LastNumber + Counters.Applied;

@@ -64,6 +64,13 @@ public sealed class Persistence
         set => _context.Durability.SyncsAlways = value;
     }
 
+    /// <inheritdoc cref="UnsyncedVotes.Boot"/>
+    public ulong Boot
+    {
+        get => _context.Unsynced.Boot;
+        set => _context.Unsynced.Boot = value;
+    }
+
     /// <summary>The identity of the data folder, or of this process if there is no folder.</summary>
     public ReplicaId Folder => _context.Identity.Folder;
 
@@ -199,6 +206,9 @@ public sealed class Persistence
 
     /// <summary>Logs a new clock reservation with the next flush, unless a sufficient one is in flight.</summary>
     public void ExtendClockReservation() => _context.Reservation.Extend();
+
+    /// <summary>Reports that the owner is about to flush, write and sync for the last time.</summary>
+    public void StopCleanly() => _context.Unsynced.OnCleanStop();
 
     /// <summary>Reports that a sync begins. The replica must be flushed and its outbox written.</summary>
     public void SyncStarting()

@@ -65,6 +65,12 @@ internal sealed class ReplicaRecovery(
             case RoomsItem rooms:
                 contents.Capacity.Rooms.Restore(rooms);
                 break;
+            case TermItem term:
+                stream.Origins.Boundaries.Restore(term.Record);
+                break;
+            case BootItem boot:
+                context.Unsynced.Restore(boot);
+                break;
             case CollectedItem collected:
                 contents.InheritWatermark(collected.Vector, collected.Clock);
                 break;

@@ -77,10 +77,7 @@ internal sealed class ReplicaSnapshot(
             claims.Insert(0, new IdentityItem(context.Identity.ReplicaId, BeginsRebuild: false));
         claims.AddRange(contents.Expiry.Expired);
         claims.AddRange(quorum.Tail.Items);
-        if (context.CopyPromise is { } copyWait)
-            claims.Add(copyWait);
-        if (origins.Boundaries.All.Count > 0)
-            claims.Add(new BoundariesItem([.. origins.Boundaries.All.Except(origins.Boundaries.Proposals)]));
+        claims.AddRange(ClaimsOfLeaders());
         if (contents.Capacity.Rooms.Item is { } rooms)
             claims.Add(rooms);
         var held = returns.BeginSnapshot();
@@ -157,6 +154,19 @@ internal sealed class ReplicaSnapshot(
         context.Watermark.SnapshotClock = OriginMark.ClosedClock;
         contents.Patches.TrackSnapshot(isRunning: false);
         _coldReturns = null;
+    }
+
+    private IEnumerable<LogItem> ClaimsOfLeaders()
+    {
+        var boundaries = stream.Origins.Boundaries;
+        if (context.CopyPromise is { } copyWait)
+            yield return copyWait;
+        if (boundaries.All.Count > 0)
+            yield return new BoundariesItem([.. boundaries.All.Except(boundaries.Proposals)]);
+        if (context.Term is { } record)
+            yield return new TermItem(record);
+        if (context.Unsynced.Item is { } boot)
+            yield return boot;
     }
 
     // A key's own entry is read after its document. It may cover that version, but not a later patch of it.

@@ -225,7 +225,7 @@ public sealed class Salvage
                 break;
             // These describe all data before them, so they are false after a gap.
             case CoveredItem or BeyondItem when !isAfterGap && IsSameReplica:
-            case FlushVersionItem or RenewalsItem:
+            case FlushVersionItem or RenewalsItem or TermItem:
                 Keep(item);
                 break;
             default:

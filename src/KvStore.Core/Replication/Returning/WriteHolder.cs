@@ -83,6 +83,7 @@ internal sealed class WriteHolder(
         var dropped = context.Stage.Truncation?.Origin ?? IncarnationId.None;
         HashSet<IncarnationId> skipped =
             [peers.Registrations.CommitOrigin, .. holders.Select(static peer => peer.Replica), dropped];
+        skipped.UnionWith(stream.Origins.Boundaries.Decided.Select(static boundary => boundary.Origin));
         return new(
             stream.Origins.Others.Append(new(context.Identity.Incarnation, own))
                 .Where(origin => !skipped.Contains(origin.Key)),

@@ -11,7 +11,8 @@ internal sealed record MoveParts(
     ClientWrites Writes,
     SyncScheduler Syncs,
     Tail Tail,
-    ColdTier Cold)
+    ColdTier Cold,
+    Commits Commits)
 {
     public Causality Causality => Stream.Causality;
 

@@ -28,6 +28,7 @@ internal sealed class SlotSender : MoveTask
     private bool _isLastSent;
     private bool _isTurnOfSmall;
     private long? _lastBeforeFence;
+    private StreamMark? _streamAtFence;
 
     public SlotSender(SlotMove move, MoveParts parts)
         : base(move, parts.Store.Map.Pins)
@@ -173,6 +174,8 @@ internal sealed class SlotSender : MoveTask
     // A boundary could otherwise drop a write that has moved, and its request would run again in the other group.
     private bool AreOwnWritesCopied()
     {
+        if (_parts.Context.UsesTerms)
+            return _parts.Commits.StandingOf(_streamAtFence ??= _parts.Commits.Request()) == CommitStanding.Committed;
         var copies = _parts.Stream.CopyWait;
         _lastBeforeFence ??= copies is { HasBoundaries: true, MustWait: true } ? copies.Request() : 0;
         return copies.Released >= _lastBeforeFence;

@@ -78,8 +78,13 @@ internal sealed class StatusBoard(
     /// <summary>An older build cannot read boundaries, but must learn from a status that it is outdated.</summary>
     public void AnswerIfOutdated(ReplicaStatus theirs)
     {
-        if (origins.Boundaries.All.Count > 0 && theirs.Protocol.Newest < ProtocolVersion.Oldest)
-            context.Outbox.SendAtOnce(theirs.Replica, Current() with { Boundaries = [] });
+        var newest = theirs.Protocol.Newest;
+        var lacksBoundaries = origins.Boundaries.All.Count > 0 && newest < ProtocolVersion.Oldest;
+        if (lacksBoundaries || (context.UsesTerms && newest < ProtocolVersion.Terms))
+        {
+            context.Outbox.SendAtOnce(
+                theirs.Replica, Current() with { Boundaries = [], Term = null, IsInDoubt = false });
+        }
     }
 
     /// <summary>
@@ -136,6 +141,8 @@ internal sealed class StatusBoard(
             MapEpoch = context.Stage.HasUnmergedWrites ? 0 : context.MapEpoch,
             Protocol = context.Protocol(),
             Boundaries = origins.Boundaries.All,
+            Term = context.Term,
+            IsInDoubt = context.Unsynced.IsInDoubt,
         };
     }
 }

@@ -69,8 +69,9 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
 
     public bool IsFromFollower => isPeer && !IsLocal && replica.Leadership.HasRole;
 
-    /// <summary>True if the caller's log counts as a copy of this node's writes.</summary>
-    public bool IsFromWitness => replica.CopyWait.IsWitness(link.Address.To);
+    /// <summary>True if the caller's log counts as a copy, or the caller itself waits for a majority.</summary>
+    public bool IsFromWitness =>
+        replica.Leadership.UsesTerms ? isPeer && !IsLocal : replica.CopyWait.IsWitness(link.Address.To);
 
     public bool IsLost => _isOverrun || IsOutdated || transport.IsLost(link);
 

@@ -142,7 +142,8 @@ internal sealed class LeaderBarrier(
 
     private void SkipLeader()
     {
-        if (!parts.Routes.Skipped.Add(group))
+        // Without a majority's leader, nothing tells that a write would last or that a read is current.
+        if (_replica.Leadership.UsesTerms || !parts.Routes.Skipped.Add(group))
             return;
         _replica.Leadership.Forwards.Fallbacks++;
         _sent?.Barrier.Wait.End();

@@ -82,7 +82,7 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
         if (hasLeaderFailed)
             barriers.Want(group);
         // The barriers decide how long such a command waits.
-        var canFallBack = isOptional && hasLeaderFailed;
+        var canFallBack = isOptional && hasLeaderFailed && !replica.Leadership.UsesTerms;
         if (!canFallBack && RefusalAfter(bounce, count) is { } refusal)
             return Refuse(refusal, ref context);
 

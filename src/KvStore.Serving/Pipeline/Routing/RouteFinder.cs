@@ -44,7 +44,7 @@ internal sealed class RouteFinder(
 
     /// <inheritdoc cref="Route.MayRepeat"/>
     public bool MayRepeat(string group, CommandSpec spec, RequestArguments arguments, ClientSession session) =>
-        Route.MayRepeat(new Facts(this, group, spec, arguments, session));
+        !_replica.Leadership.UsesTerms && Route.MayRepeat(new Facts(this, group, spec, arguments, session));
 
     /// <summary>Whether a forwarded command must return to its caller, wherever its keys are.</summary>
     public bool MustHandBack(CommandSpec spec, ClientSession session, IRemoteSession remote)

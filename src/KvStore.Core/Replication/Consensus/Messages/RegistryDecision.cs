@@ -16,7 +16,8 @@ public static class RegistryDecision
         var records = entry.Records.Span;
         if (entry.Count != 1
             || EntryRecord.Read(ref records, entry.Origin) is not { Kind: RecordKind.Receipt } record
-            || !record.Value.StartsWith(NoCaller))
+            || !record.Value.StartsWith(NoCaller)
+            || TermRecord.Begins(record.Value))
             return null;
         try
         {

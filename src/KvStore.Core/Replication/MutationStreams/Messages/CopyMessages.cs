@@ -1,3 +1,5 @@
+using KvStore.Core.Versioning;
+
 namespace KvStore.Core.Replication.Messages;
 
 /// <summary>A message of <see cref="CopyWait"/>. A client waits for it, so it travels as those of links do.</summary>
@@ -21,3 +23,24 @@ public sealed record CopyConfirmation(IncarnationId Replica, IncarnationId Origi
 /// publication brings them.
 /// </summary>
 public sealed record EarlyMutations(Mutations Mutations) : CopyMessage(Mutations.Origin);
+
+/// <summary>
+/// "Tell me when you have logged the stream of <paramref name="Term"/> up to <paramref name="Number"/>." Any replica
+/// whose replies wait asks that, and repeats it with each tick.
+/// </summary>
+public sealed record CommitQuestion(IncarnationId Replica, VersionStamp Term, long Number) : CopyMessage(Replica)
+{
+    /// <inheritdoc/>
+    public override byte SinceProtocol => ProtocolVersion.Terms;
+}
+
+/// <summary>
+/// "I vote in <paramref name="Term"/>, have promised no later one, and have logged its stream up to
+/// <paramref name="Number"/>." It counts only for a replica that knows the same <paramref name="Registry"/>.
+/// </summary>
+public sealed record CommitVote(IncarnationId Replica, VersionStamp Term, long Number, ulong Registry)
+    : CopyMessage(Replica)
+{
+    /// <inheritdoc/>
+    public override byte SinceProtocol => ProtocolVersion.Terms;
+}

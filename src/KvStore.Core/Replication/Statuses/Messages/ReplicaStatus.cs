@@ -86,4 +86,10 @@ public sealed record ReplicaStatus(
 
     /// <summary>The boundaries that it knows.</summary>
     public IReadOnlyList<Boundary> Boundaries { get; init; } = [];
+
+    /// <summary>The last committed record that it knows; null for none.</summary>
+    public TermRecord? Term { get; init; }
+
+    /// <summary>True if a power cut may have cost it writes that it has voted for.</summary>
+    public bool IsInDoubt { get; init; }
 }

@@ -9,7 +9,10 @@ public static class ProtocolVersion
     /// <summary>The oldest version that this build speaks: that of release 0.8.0.</summary>
     public const byte Oldest = 20;
 
-    /// <summary>The newest version that this build speaks.</summary>
+    /// <summary>Only a majority acknowledges. Only a replica whose settings name this version offers it.</summary>
+    public const byte Terms = 21;
+
+    /// <summary>The newest version that a node offers.</summary>
     public const byte Newest = Oldest;
 }
 

@@ -1,0 +1,19 @@
+namespace KvStore.Simulator.Plans;
+
+/// <summary>Runs a plan on protocol 21, in which only a majority acknowledges.</summary>
+internal static class TermsPlan
+{
+    /// <summary>Clients at the default level then get the faults and the checks of level linearizable.</summary>
+    public static RunPlan Of(RunPlan plan)
+    {
+        plan = plan with { HasTerms = true, Replica = plan.Replica with { LeastVoters = plan.GroupSize } };
+        if (!plan.AcknowledgesByMajority || plan.IsCalm || plan.HasOnlySingleLosses)
+            return plan;
+        var changes = LeaderPlan.HasFailoversOnly(plan) ? [] : ConsensusPlan.ChangesOfVoters(plan);
+        return plan with
+        {
+            Workload = plan.Workload with { WantsMultiKeyHistories = true },
+            Schedule = [.. plan.Schedule.Concat(changes).OrderBy(static fault => fault.At)],
+        };
+    }
+}

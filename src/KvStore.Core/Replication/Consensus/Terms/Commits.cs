@@ -1,0 +1,214 @@
+using System.Runtime.InteropServices;
+
+namespace KvStore.Core.Replication.Consensus;
+
+// From protocol 21 on, only a majority acknowledges. This is Raft, with each leader's mutation stream as the log of its
+// term. A leader applies a write first, and every replica holds back the replies that show it:
+//
+// 1. Election. Elector nominates. The claimant needs the synced promises of a majority, and fetches what they have
+//    (Proposer). A voter that may have lost writes in a power cut does not count for that (Takeovers).
+// 2. Record. The term's first entry of consensus says where the previous leader's stream ends (TermRecord). The leader
+//    runs no command until a majority has synced that entry, and all that the leader has.
+// 3. Commit. A reply leaves when a majority has logged the stream as far as the reply's node had applied it. A voter
+//    votes only in the term that it has promised last (Ballots). No timeout releases a reply.
+// 4. Truncation. A replica drops what it has beyond a boundary (Deposition).
+//
+// So an acknowledged write survives. A majority logged it before any of them promised a later term. Every later
+// claimant hears one of them, fetches the write, and puts the boundary after it.
+//
+// The node of the client counts the majority. A leader logs a write before it sends it, so a follower that has the
+// write knows of two copies. With three voters it therefore sends no message.
+
+/// <summary>A place in a leader's stream.</summary>
+/// <param name="Origin">The leader.</param>
+/// <param name="Number">The number of one of its mutations.</param>
+[StructLayout(LayoutKind.Auto)]
+public readonly record struct StreamMark(IncarnationId Origin, long Number);
+
+/// <summary>What has become of the writes up to a <see cref="StreamMark"/>.</summary>
+public enum CommitStanding
+{
+    /// <summary>This replica knows of no majority yet.</summary>
+    Open,
+
+    /// <summary>Every later leader has them.</summary>
+    Committed,
+
+    /// <summary>Some are beyond a boundary.</summary>
+    Dropped,
+}
+
+/// <summary>Finds out how far a majority has logged the current term's stream.</summary>
+public sealed class Commits
+{
+    private readonly ReplicaContext _context;
+    private readonly Peers _peers;
+    private readonly Origins _origins;
+    private readonly Electorate _electorate;
+    private readonly Ballots _ballots;
+
+    // How far each other voter has voted, in this term and under this registry.
+    private readonly Dictionary<ReplicaId, long> _votes = [];
+    private TermRecord? _record;
+    private ulong _registry;
+    private long _committed;
+    private bool _isQuestionDue;
+
+    // The newest question, and the oldest one that no majority has answered, with the elapsed time when it left.
+    private OriginMark _asked;
+    private (OriginMark Mark, long AtMs)? _open;
+
+    internal Commits(ReplicaContext context, Peers peers, Origins origins, Electorate electorate, Ballots ballots) =>
+        (_context, _peers, _origins, _electorate, _ballots) = (context, peers, origins, electorate, ballots);
+
+    /// <summary>True if a reply that is made now may show a write that is not committed.</summary>
+    public bool MustWait => Follow() is { } record && _origins.AppliedOf(record.Leader) > Count(record);
+
+    /// <summary>The stream's writes up to this clock are committed.</summary>
+    public ulong CommittedClock { get; private set; }
+
+    /// <summary>The only voter that is asked, because its vote suffices and was quick; none while all are.</summary>
+    public IncarnationId Quickest { get; private set; }
+
+    /// <summary>When the owner should call <see cref="Hedge"/>, in elapsed time; null if nobody is left out.</summary>
+    public long? HedgeAtMs => Quickest == IncarnationId.None ? null : _open?.AtMs + Thrift.HedgeMs;
+
+    /// <summary>The owner gives a reply up after this long, and tells its client that the outcome is unknown.</summary>
+    public long PatienceMs => _peers.Health.HasLostMajority
+        ? _context.Times.TimeoutMs
+        : _context.Settings.ForwardTimeoutMs + _peers.Health.PatienceMs;
+
+    internal bool NeedsFlush => _isQuestionDue;
+
+    private IncarnationId Self => _context.Identity.Incarnation;
+
+    /// <summary>Asks the voters with the next flush, and returns the mark that a reply waits for.</summary>
+    public StreamMark Request()
+    {
+        if (Follow() is not { } record)
+            return default;
+        var last = _origins.AppliedOf(record.Leader);
+        _isQuestionDue |= last > Math.Max(_asked.Number, _committed);
+        return new(record.Leader, last);
+    }
+
+    /// <summary>Tells whether the replies that wait for a mark may leave.</summary>
+    public CommitStanding StandingOf(StreamMark mark)
+    {
+        if (_origins.Boundaries.Of(mark.Origin) is { Phase: BoundaryPhase.Recorded } boundary)
+            return mark.Number <= boundary.End.Number ? CommitStanding.Committed : CommitStanding.Dropped;
+        // A later record without a boundary has adopted the whole stream.
+        if (Follow() is not { } record || record.Leader != mark.Origin)
+            return CommitStanding.Committed;
+        return mark.Number <= Count(record) ? CommitStanding.Committed : CommitStanding.Open;
+    }
+
+    /// <summary>Asks all voters, from the next flush on and until one of them answers quickly.</summary>
+    public void Hedge()
+    {
+        Quickest = IncarnationId.None;
+        _isQuestionDue |= _open is not null;
+    }
+
+    /// <summary>Sends the question that is due. The pending mutations must have been published.</summary>
+    internal void Flush()
+    {
+        if (!_isQuestionDue)
+            return;
+        var mustWait = MustWait;
+        _isQuestionDue = false;
+        if (!mustWait || _record is not { } record)
+            return;
+        var clock = record.Leader == Self ? _context.Clock.Last : _origins.Of(record.Leader).Clock;
+        _asked = new(_origins.AppliedOf(record.Leader), clock);
+        _open ??= (_asked, _context.ElapsedMs);
+        foreach (var voter in _electorate.Voters)
+        {
+            if (IsWorthAsking(voter.Incarnation, record))
+                _context.Outbox.SendAfterWrite(voter.Incarnation, new CommitQuestion(Self, record.Term, _asked.Number));
+        }
+    }
+
+    internal void Receive(CommitVote vote)
+    {
+        if (Follow() is not { } record || vote.Term != record.Term || vote.Registry != _registry)
+            return;
+        if (_electorate.Find(vote.Replica) is not { } voter || vote.Replica == record.Leader)
+            return;
+        _votes[voter.VoterId] = Math.Max(_votes.GetValueOrDefault(voter.VoterId), vote.Number);
+        var open = _open;
+        if (Count(record) >= open?.Mark.Number && _context.ElapsedMs - open.Value.AtMs < Thrift.HedgeMs)
+            Quickest = MissingVotes(record) == 1 ? vote.Replica : IncarnationId.None;
+    }
+
+    // A question or its answer may be lost, and another voter may have become the quickest.
+    internal void Tick() => Hedge();
+
+    private bool IsWorthAsking(IncarnationId voter, TermRecord record)
+    {
+        if (voter == Self || voter == record.Leader)
+            return false;
+        return Quickest == IncarnationId.None ? _peers.IsLive(_peers.Find(voter)) : voter == Quickest;
+    }
+
+    // Returns the current record; null if replies need no majority.
+    private TermRecord? Follow()
+    {
+        // A restart changes the registry, and may have cost that voter the writes that it voted for.
+        if (_registry != _peers.Registry.Hash)
+        {
+            _registry = _peers.Registry.Hash;
+            _votes.Clear();
+        }
+        if (!ReferenceEquals(_record, _context.Term))
+            Begin(_context.Term);
+        return _context.NeedsMajority ? _record : null;
+    }
+
+    private void Begin(TermRecord? record)
+    {
+        _isQuestionDue |= _open is not null;
+        (_record, _asked, _open, Quickest) = (record, default, null, IncarnationId.None);
+        (_committed, CommittedClock) = (record?.Start.Number ?? 0, record?.Start.Clock ?? 0);
+        _votes.Clear();
+    }
+
+    // Returns the last number that is committed.
+    private long Count(TermRecord record)
+    {
+        var last = _origins.AppliedOf(record.Leader);
+        if (last <= _committed)
+            return _committed;
+        var missing = MissingVotes(record);
+        var reached = missing <= 0 ? last : NumberWithVotes(missing);
+        _committed = Math.Max(_committed, Math.Min(reached, last));
+        if (_open is { } open && open.Mark.Number <= _committed)
+        {
+            var isAnswered = _asked.Number <= _committed;
+            CommittedClock = isAnswered ? _asked.Clock : open.Mark.Clock;
+            _open = isAnswered ? null : (_asked, _context.ElapsedMs);
+        }
+        return _committed;
+    }
+
+    // The votes that a write needs which is applied here, beside this replica's and its leader's.
+    private int MissingVotes(TermRecord record)
+    {
+        var hasLeader = record.Leader != Self && record.LeaderVote != ReplicaId.None
+            && _peers.Registry.IsCurrent(record.Leader);
+        return record.Voters.Majority - (hasLeader ? 1 : 0) - (_ballots.VotesIn(record) ? 1 : 0);
+    }
+
+    private long NumberWithVotes(int needed)
+    {
+        var best = 0L;
+        foreach (var number in _votes.Values)
+        {
+            var votes = 0;
+            foreach (var other in _votes.Values)
+                votes += other >= number ? 1 : 0;
+            best = votes >= needed ? Math.Max(best, number) : best;
+        }
+        return best;
+    }
+}

@@ -1,0 +1,67 @@
+namespace KvStore.Core.Replication.Consensus;
+
+/// <summary>
+/// What a term needs beyond Paxos when it takes over a stream: enough promises without doubt, and its record.
+/// </summary>
+internal sealed class Takeovers(
+    ReplicaContext context, Peers peers, Origins origins, Electorate electorate, Leadership leadership)
+{
+    /// <summary>A forgotten replica may still have writes of so many closed origins.</summary>
+    private const int ClosedBoundariesKept = 16;
+
+    /// <summary>Only a replica that is away keeps an origin open. A status has 10 KB of these at most.</summary>
+    private const int MaxBoundaries = 256;
+
+    /// <summary>True unless this replica has yet to act on a boundary (<see cref="Deposition"/>).</summary>
+    public bool IsWithinBoundaries =>
+        origins.Boundaries.Decided.All(boundary => boundary.Origin != Self && origins.CountBeyond(boundary) == 0);
+
+    private IncarnationId Self => context.Identity.Incarnation;
+
+    /// <summary>Whether the voters that have promised, a majority, have every acknowledged write among them.</summary>
+    /// <param name="promises">Their promises.</param>
+    /// <param name="recovered">The entry that the claimant must propose again; null for none.</param>
+    public bool HaveAllWrites(List<Promise> promises, Mutations? recovered)
+    {
+        var absent = peers.Registry.VotingNodes - promises.Count;
+        var inDoubt = promises.Count(promise => IsInDoubt(promise.Replica));
+        if (absent <= 0 || !electorate.Total.IsMajority(absent + inDoubt))
+            return true;
+        // A majority has lost power. No voter may have the last writes, so it goes on from the longest stream.
+        if (electorate.Total.IsMajority(inDoubt))
+            return true;
+        // A leader logs each write before it sends it.
+        var last = (recovered is null ? null : TermRecord.Of(recovered)) ?? context.Term;
+        return promises.Exists(promise =>
+            !IsInDoubt(promise.Replica) && electorate.Find(promise.Replica)?.VoterId == last?.LeaderVote);
+    }
+
+    /// <summary>The record of a term that has committed every earlier entry. Pending mutations are published.</summary>
+    public TermRecord RecordOf(Term term, long number) => new(peers.Registry.Generation, number, term.Stamp)
+    {
+        Epoch = term.Epoch,
+        Voters = electorate.Total,
+        LeaderVote = electorate.IsVoting ? electorate.Find(Self)?.VoterId ?? ReplicaId.None : ReplicaId.None,
+        Start = new(origins.Pending.Last, context.Clock.Last),
+        Boundaries = [.. NewBoundary(number).Concat(KeptBoundaries()).Take(MaxBoundaries)],
+    };
+
+    private IEnumerable<Boundary> NewBoundary(long number)
+    {
+        if (context.Term is not { Leader: var lost } last || lost == Self || leadership.HasHandedOverFrom(last))
+            return [];
+        if (IsClosed(lost))
+            return [];
+        var progress = origins.Of(lost);
+        return [new(lost, number, BoundaryPhase.Recorded, new(progress.Applied, progress.Clock), context.NowMs)];
+    }
+
+    private IEnumerable<Boundary> KeptBoundaries() =>
+        origins.Boundaries.Decided.Where((boundary, age) => age < ClosedBoundariesKept || !IsClosed(boundary.Origin));
+
+    private bool IsClosed(IncarnationId origin) =>
+        origins.Find(origin) is { IsClosed: true } || context.Watermark.Collected[origin].IsClosed;
+
+    private bool IsInDoubt(IncarnationId voter) =>
+        voter == Self ? context.Unsynced.IsInDoubt : peers.Find(voter)?.Status?.IsInDoubt != false;
+}
