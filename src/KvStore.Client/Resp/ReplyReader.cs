@@ -125,9 +125,8 @@ public sealed class ReplyReader : IBufferWriter<byte>
     private static ReadOnlySpan<byte> CauseOf(ReadOnlySpan<byte> error)
     {
         var cause = error.StartsWith("UNAVAILABLE "u8) ? error["UNAVAILABLE "u8.Length..] : [];
-        return cause.StartsWith("CLUSTERDOWN "u8) || cause.StartsWith("TRYAGAIN "u8) || cause.StartsWith("LOADING "u8)
-            ? cause
-            : error;
+        var isOfGroups = cause.StartsWith("CLUSTERDOWN "u8) || cause.StartsWith("TRYAGAIN "u8);
+        return isOfGroups || cause.StartsWith("LOADING "u8) || cause.StartsWith("READONLY "u8) ? cause : error;
     }
 
     private bool TryReadBulk(ReadOnlySpan<byte> line, int headEnd, out Reply? value)

@@ -81,6 +81,13 @@ internal static class Errors
 
     public const string NoLeader = "NOLEADER no leader was ready for the command in time; not applied";
 
+    /// <summary>The code on which clients leave a node that cannot run their commands, and look for the leader.</summary>
+    public const string NoMajorityPrefix = "READONLY no majority: ";
+
+    /// <summary>Follows the cause.</summary>
+    public const string NoMajorityRemedies =
+        "; not applied. Use another node, or start the missing ones. CONSISTENCY one uses this node's own data.";
+
     public const string LeaderLost =
         "TIMEOUT the leader failed or did not answer in time; the command may have been applied";
 
@@ -102,6 +109,8 @@ internal static class Errors
     public const string SlotMoving = "TRYAGAIN the key's slot is moving to another group; not applied";
 
     public static string GroupDown(string group) => $"CLUSTERDOWN no node of group {group} is serving; not applied";
+
+    public static bool IsOfMinority(string error) => error.StartsWith(NoMajorityPrefix, StringComparison.Ordinal);
 
     /// <summary>True for <see cref="SlotMoving"/> and <see cref="GroupDown"/>.</summary>
     public static bool IsOfGroups(string error) =>

@@ -27,6 +27,10 @@ public readonly record struct ConsistencyLevels(
         }
     }
 
+    /// <summary>These levels, with one in place of leader.</summary>
+    internal ConsistencyLevels WithoutLeader =>
+        this with { Read = Lowered(Read), Write = Lowered(Write), Conditional = Lowered(Conditional) };
+
     /// <summary>The level of a write that depends on what it finds.</summary>
     internal ConsistencyLevel OfConditionals => Conditional > Write ? Conditional : Write;
 
@@ -62,6 +66,9 @@ public readonly record struct ConsistencyLevels(
         CallKind.ReadModifyWrite => OfConditionals,
         _ => Strongest,
     };
+
+    private static ConsistencyLevel Lowered(ConsistencyLevel level) =>
+        level == ConsistencyLevel.Leader ? ConsistencyLevel.One : level;
 }
 
 /// <summary>The levels that a client has asked for; null where it leaves one to its user, or to the node.</summary>

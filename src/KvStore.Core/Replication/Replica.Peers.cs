@@ -86,7 +86,7 @@ public sealed partial class Replica
                 RouteToData(message);
                 break;
             case QuorumMessage or LeaderMove or ClientLoad or GroupMessage or LinkMessage:
-            case DefinitionsQuestion or DefinitionsStored or CommitQuestion or CommitVote:
+            case DefinitionsQuestion or DefinitionsStored or CommitQuestion or CommitAnswer:
                 break;
             default:
                 Repair(message);

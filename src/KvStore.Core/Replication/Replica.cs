@@ -191,8 +191,7 @@ public sealed partial class Replica : IDisposable
     /// True if <see cref="Flush"/> has something to put into the outbox. A loading replica's acknowledgements do not
     /// count: they cannot leave yet, and the owner would flush in a loop.
     /// </summary>
-    public bool NeedsFlush =>
-        _stream.NeedsFlush || Groups.NeedsFlush || Quorum.Commits.NeedsFlush || Quorum.Ballots.NeedsFlush;
+    public bool NeedsFlush => _stream.NeedsFlush || Groups.NeedsFlush || Quorum.NeedsFlush;
 
     /// <summary>
     /// True if a step towards serving, this replica's or a peer's, waits for the next <see cref="Tick"/>. Ticking now
@@ -291,8 +290,7 @@ public sealed partial class Replica : IDisposable
         Groups.Flush();
         _stream.PublishPending();
         _stream.Flush();
-        Quorum.Commits.Flush();
-        Quorum.Ballots.Flush();
+        Quorum.Flush();
         Data.Restored.Flush();
     }
 

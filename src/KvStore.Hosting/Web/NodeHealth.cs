@@ -58,7 +58,7 @@ internal static class NodeHealth
         if (status is { IsRebuildingIndexes: true, IsLoading: false })
             reasons.Add($"the node is building its indexes, and has yet to read about {status.Search.Backlog} keys"
                 + (status.Search.UnlinkedVectors is > 0 and var vectors ? $" and to link {vectors} vectors" : ""));
-        if (status.LeaderOutOfReach is { } cause)
+        if ((status.MissingMajority ?? status.LeaderOutOfReach) is { } cause)
             reasons.Add(cause);
         if (status.Membership != "up")
             reasons.Add(status.Membership == "removed"

@@ -97,7 +97,9 @@ public static class Concerns
                 { AwaitsConsent: true } => $"start the other nodes, or check the network; {WithoutTheRest}",
                 _ => "start the other nodes, or check the seeds and the network",
             });
-        if (status.LeaderOutOfReach is { } cause)
+        if (status.MissingMajority is { } gap)
+            yield return new("ready", gap, "start those nodes, or check the network; kv forget NAME if one is lost");
+        else if (status.LeaderOutOfReach is { } cause)
             yield return new("ready", cause, "check the network between the two");
         if (status.ClustersOutside > 0)
             yield return new(

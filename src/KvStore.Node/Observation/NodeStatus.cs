@@ -120,6 +120,9 @@ public sealed record NodeStatus
     /// <summary>Why the node has no leader although a majority has one; otherwise null.</summary>
     public string? LeaderOutOfReach { get; init; }
 
+    /// <summary>Why the node refuses the commands that need a leader; null if it has a majority.</summary>
+    public string? MissingMajority { get; init; }
+
     /// <summary>Why <c>kv.cluster.wait-for-majority</c> keeps the node from serving; null if it does not.</summary>
     public string? AwaitedMajority { get; init; }
 

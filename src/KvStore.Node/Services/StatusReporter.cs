@@ -57,6 +57,7 @@ internal sealed class StatusReporter(
             Replication = Replication(),
             Leader = Leader(),
             LeaderOutOfReach = replica.Leadership.LeaderOutOfReach,
+            MissingMajority = replica.Quorum.Refusal,
             Upkeep = upkeep.Report(rereadsFiles: last is null),
             Members = Members(),
             Shards = ShardStatus.Of(replica),

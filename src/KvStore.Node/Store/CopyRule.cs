@@ -41,15 +41,31 @@ internal sealed class CopyRule(Replica replica)
     public StreamMark? CommitOf(ClientBatch batch, long numberBefore)
     {
         var owed = batch.OwedCommit;
-        if (!_commits.MustWait || _copies.Mode == CopyMode.Off || batch.IsCopiedByCaller)
+        if (!_commits.MustWait || _copies.Mode == CopyMode.Off)
             return owed;
+        if (batch.IsCopiedByCaller)
+        {
+            // The votes are then on their way when the caller asks.
+            if (_commits.AreAskedFor)
+                _commits.Request();
+            return owed;
+        }
         // A later stream does not make up for that.
         if (owed is { } earlier && _commits.StandingOf(earlier) == CommitStanding.Dropped)
             return owed;
-        if (StaysLocal(batch, numberBefore) || StatusCommands.AreAll(batch.Commands))
+        if (StatusCommands.AreAll(batch.Commands) || IsOutsideStream(batch, numberBefore))
             return owed;
         var isOld = _reads.ShowNothingSince(batch.Commands, batch.Session.Database, _commits.CommittedClock);
         return isOld ? owed : _commits.Request();
+    }
+
+    private bool IsOutsideStream(ClientBatch batch, long numberBefore)
+    {
+        // A boundary would drop a leader's write at level one too.
+        if (LeadsLastTerm && IsWrite(batch, numberBefore))
+            return false;
+        var hasFallenBack = replica.Administration.Settings.ServesWithoutMajority && !batch.Session.HasUsedLeader;
+        return hasFallenBack || StaysLocal(batch, numberBefore);
     }
 
     private bool StaysLocal(ClientBatch batch, long numberBefore) =>

@@ -42,7 +42,7 @@ internal static class MutationFormats
             (byte)'6',
             static (to, m) => WritePlace(to, m.Replica, m.Term, m.Number),
             static (ref from) => new(from.Incarnation(), from.Stamp(), from.Number())),
-        new ByteFormat<PeerMessage, CommitVote>(
+        new ByteFormat<PeerMessage, CommitAnswer>(
             (byte)'7',
             static (to, m) =>
             {

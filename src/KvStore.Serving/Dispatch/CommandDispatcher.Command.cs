@@ -119,7 +119,10 @@ public sealed partial class CommandDispatcher
         }
         if (verdict.Error == Errors.Stopping && WorkerDrain.ClosesInstead(in context))
             (context.Session.Replies, context.Session.Closing) = (ReplyMode.Off, true);
-        Refuse(ref context, PipelineErrors.Guard(verdict.Error!, batch, in context), verdict.Role);
+        var error = Errors.IsOfMinority(verdict.Error!)
+            ? PipelineErrors.SendAway(verdict.Error!, batch, in context)
+            : PipelineErrors.Guard(verdict.Error!, batch, in context);
+        Refuse(ref context, error, verdict.Role);
     }
 
     private Verdict InvolveOtherNodes(Verdict verdict, CommandBatch batch, ref CommandContext context)

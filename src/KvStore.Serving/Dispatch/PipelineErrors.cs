@@ -33,6 +33,21 @@ internal static class PipelineErrors
         return IsUnsafe(error, batch, in context) ? Errors.UnavailablePrefix + error : error;
     }
 
+    /// <summary>
+    /// The error of a node without a majority. It also closes the connection, since most clients look for another node
+    /// only then. They also send their whole pipeline again, so one that may have written stays connected.
+    /// </summary>
+    public static string SendAway(string error, CommandBatch batch, ref readonly CommandContext context)
+    {
+        // A person reads it, and may go on at level one.
+        if (context.Reply.Format == ReplyFormat.Text)
+            return error;
+        if (batch.IsContinuation || context.Session.Routes is { HasReplies: true } || HasRunWrite(batch))
+            return Errors.UnavailablePrefix + error;
+        context.Session.Closing = true;
+        return error;
+    }
+
     /// <summary>Replaces the error of a repeated write, which would deny that its first run had an effect.</summary>
     public static void KeepDoubt(CommandBatch batch)
     {
@@ -42,6 +57,21 @@ internal static class PipelineErrors
         batch.Reply.Rollback();
         batch.Reply.Error(Errors.LeaderLost);
         batch.Reply.ForgetError();
+    }
+
+    // Before the current command. The writes of a transaction run with its EXEC.
+    private static bool HasRunWrite(CommandBatch batch)
+    {
+        var isQueued = false;
+        for (var at = 0; at < batch.Next - 1; at++)
+        {
+            if (batch[at].Command is not CommandSpec spec)
+                continue;
+            if (spec.Role == TransactionRole.Executes || (spec.MayWrite && !isQueued))
+                return true;
+            isQueued = spec.Role == TransactionRole.Begins || (isQueued && spec.Role == TransactionRole.Queued);
+        }
+        return false;
     }
 
     private static bool IsUnsafe(string error, CommandBatch batch, ref readonly CommandContext context)

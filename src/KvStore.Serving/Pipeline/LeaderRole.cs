@@ -1,3 +1,4 @@
+using KvStore.Core.Replication;
 using KvStore.Core.Replication.Leader;
 
 namespace KvStore.Serving.Pipeline;
@@ -9,5 +10,15 @@ internal static class LeaderRole
     {
         /// <summary>True if this node is the leader, even if it is still catching up and runs no command yet.</summary>
         public bool HasRole => leadership.IsClaiming;
+    }
+
+    extension(Replica replica)
+    {
+        /// <summary>True if commands may run at level one when their leader does not answer.</summary>
+        public bool MayFallBack => !replica.Leadership.UsesTerms || replica.ServesWithoutMajority;
+
+        /// <summary>True if that includes the commands which need the leader.</summary>
+        public bool ServesWithoutMajority =>
+            replica.Administration.Settings.ServesWithoutMajority && replica.Leadership.UsesTerms;
     }
 }

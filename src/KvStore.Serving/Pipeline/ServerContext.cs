@@ -70,8 +70,8 @@ internal static class ServerContext
         public bool IsClusterClient => context.Placement.IsClusterClient(context.Session);
 
         /// <summary>The node whose replica this one is, as the client must see it; null for a master.</summary>
-        public TopologyNode? MasterForClient =>
-            context.IsClusterClient ? ClusterTopology.OwnMaster(context.Replica.Groups) : null;
+        public TopologyNode? MasterForClient => context.Sentinel.UnreachableMaster
+            ?? (context.IsClusterClient ? ClusterTopology.OwnMaster(context.Replica.Groups) : null);
 
         public SentinelView Sentinel => context.Parts.Sentinel;
 

@@ -18,13 +18,27 @@ public sealed class SentinelView(Replica replica)
     /// <summary>The name by which they ask for the master.</summary>
     public string MasterName { get; set; } = "mymaster";
 
+    /// <summary>A master that is down, whose replica this node claims to be while it has no majority; else null.</summary>
+    internal TopologyNode? UnreachableMaster
+    {
+        get
+        {
+            if (replica.Quorum.Refusal is null)
+                return null;
+            var nodes = ClusterTopology.OwnShard(replica.Groups)?.Nodes ?? [];
+            var master = nodes.Prepend(_lastMaster).OfType<TopologyNode>()
+                .OrderBy(node => node.Heartbeat.Name == replica.Administration.Settings.Name).FirstOrDefault();
+            return master is null ? null : master with { IsAlive = false };
+        }
+    }
+
     /// <summary>Describes the group, and remembers its master for the time when there is no majority.</summary>
     internal SentinelGroup Observe()
     {
         var nodes = ClusterTopology.OwnShard(replica.Groups)?.Nodes ?? [];
         var votes = replica.Quorum.Sequencer.CountVoters();
         _lastMaster = nodes.FirstOrDefault(node => node.Heartbeat.Replica == votes.Leader) ?? _lastMaster;
-        if (_lastMaster is not { } last)
+        if (_lastMaster is not { } last || replica.Quorum.Refusal is not null)
             return new(Master: null, nodes, votes);
         var master = nodes.FirstOrDefault(node => node.Address == last.Address) ?? last with { IsAlive = false };
         var group = new SentinelGroup(master, nodes, votes);

@@ -15,7 +15,10 @@ internal sealed class CalmClustersAnswer(RunView view) : Invariant(view)
 {
     /// <summary>The codes of the errors that the cluster causes.</summary>
     public static readonly string[] Failures =
-        ["TIMEOUT", "NOQUORUM", "NOLEADER", "LOADING", "MISCONF", "SESSIONLOST", "CLUSTERDOWN", "TRYAGAIN", "MOVED"];
+    [
+        "TIMEOUT", "NOQUORUM", "NOLEADER", "LOADING", "MISCONF", "SESSIONLOST", "CLUSTERDOWN", "TRYAGAIN", "MOVED",
+        "READONLY",
+    ];
 
     /// <summary>A node that was cut off may have been downed, and is back within this time.</summary>
     private static readonly TimeSpan Rejoining = TimeSpan.FromSeconds(10);

@@ -17,7 +17,7 @@ internal sealed class Proposer(
     Voter voter,
     MutationStream stream,
     Takeovers takeovers,
-    Ballots ballots)
+    Ballot ballot)
 {
     /// <summary>A question that was lost, or came to a voter that was not ready, is repeated after this.</summary>
     private const long RepeatMs = 200;
@@ -168,7 +168,7 @@ internal sealed class Proposer(
     {
         if (_term is not null || !peers.Registrations.IsRegistered)
             return false;
-        context.Clock.Observe(tail.Promised.Clock);
+        context.Clock.Observe(Math.Max(tail.Promised.Clock, context.Term?.Term.Clock ?? 0));
         _term = new Term(context.Reservation.Stamp(), electorate.Epoch) { Claim = claim };
         context.Counters.Terms++;
         Ask(_term);
@@ -182,7 +182,7 @@ internal sealed class Proposer(
         if (context.EstablishedTerm == term.Stamp)
             return true;
         // The followers count the leader's log as a copy without asking.
-        var isCopy = record.LeaderVote == ReplicaId.None || ballots.VotesIn(record);
+        var isCopy = record.LeaderVote == ReplicaId.None || ballot.VotesIn(record);
         return record.Term == term.Stamp && isCopy && takeovers.IsWithinBoundaries;
     }
 
@@ -350,6 +350,9 @@ internal sealed class Proposer(
         if (!leadership.IsClaiming || term.Stamp.Incarnation != Self)
             return true;
         if (term.Claim != (context.NeedsMajority ? context.Leader.Claim : 0))
+            return true;
+        // Its record would follow that of a later term, and a third claimant could commit it.
+        if (term.Stamp < context.Term?.Term)
             return true;
         // A promise that never counts, because its voter has failed, must not hold the election up.
         if (term is { Claim: > 0, Phase: Preparing(var promises) } && promises.Values.Any(IsOfFailedVoter))

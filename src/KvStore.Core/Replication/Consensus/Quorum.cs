@@ -18,6 +18,9 @@ public sealed class Quorum
     private readonly Voter _voter;
     private readonly Proposer _proposer;
     private readonly Fence _fence;
+    private readonly Ballot _ballot;
+    private readonly CommitAnswers _answers;
+    private readonly MissingMajority _missing;
 
     internal Quorum(
         ReplicaContext context,
@@ -38,11 +41,13 @@ public sealed class Quorum
         _large = new(context, peers, Tail);
         var outOfOrder = new OutOfOrderWrites(context, registrations, peers, origins);
         _voter = new(context, Electorate, Tail, _large, outOfOrder, _renewed, stream);
-        Ballots = new(context, peers, stream, Electorate, Tail);
-        Commits = new(context, peers, origins, Electorate, Ballots);
+        _ballot = new(context, peers, stream.Causality, Electorate, Tail);
+        Commits = new(context, peers, origins, Electorate, _ballot);
+        _answers = new(context, peers, origins, _ballot, Commits);
+        _missing = new(context, peers, Electorate, leadership);
         _fence = new(context, origins, Tail, leadership);
         var takeovers = new Takeovers(context, peers, origins, Electorate, leadership);
-        _proposer = new(context, peers, Electorate, leadership, Tail, _large, _voter, stream, takeovers, Ballots);
+        _proposer = new(context, peers, Electorate, leadership, Tail, _large, _voter, stream, takeovers, _ballot);
         Sequencer = new(
             context, peers, Electorate, leadership, _proposer, Tail, data.Writes, stream);
         Reads = new(context, registrations, Electorate, leadership, Tail, stream, contents);
@@ -53,7 +58,13 @@ public sealed class Quorum
 
     internal VoterRoll Roll { get; }
 
-    internal Ballots Ballots { get; }
+    internal bool NeedsFlush => Commits.NeedsFlush || _answers.NeedsFlush;
+
+    /// <summary>Why this node has no leader and cannot expect one; null if it has, or can.</summary>
+    public string? MissingMajority => _missing.Cause;
+
+    /// <summary>The same, unless commands then run at level one.</summary>
+    public string? Refusal => _context.Settings.ServesWithoutMajority ? null : MissingMajority;
 
     /// <summary>Says when a reply at the default level may leave.</summary>
     public Commits Commits { get; }
@@ -76,7 +87,7 @@ public sealed class Quorum
     /// <summary>True while this voter's answer or a WAITAOF waits for a sync, whatever the fsync policy is.</summary>
     public bool AwaitsSync =>
         _voter.AwaitsSync || _definitions.AwaitsSync || Reserved.AwaitsSync || _stream.Syncs.AwaitsSync
-        || Ballots.AwaitsSync;
+        || _ballot.AwaitsSync;
 
     /// <summary>Chooses the voters that a round asks first.</summary>
     public Thrift Thrift => _proposer.Thrift;
@@ -189,7 +200,7 @@ public sealed class Quorum
         _renewed.Tick();
         _stream.Documents.Tick();
         _voter.Tick();
-        Ballots.Tick();
+        _answers.Tick();
         Commits.Tick();
         _proposer.Tick();
         _definitions.Tick();
@@ -206,10 +217,10 @@ public sealed class Quorum
         switch (message is QuorumMessage sent ? _large.Receive(sent) : message)
         {
             case CommitQuestion question:
-                Ballots.Receive(question);
+                _answers.Receive(question);
                 break;
-            case CommitVote vote:
-                Commits.Receive(vote);
+            case CommitAnswer answer:
+                Commits.Receive(answer);
                 break;
             case Prepare question:
                 _voter.OnPrepare(question);
@@ -235,6 +246,13 @@ public sealed class Quorum
         Settle();
     }
 
+    /// <summary>Sends the questions and answers that are due. The pending mutations must have been published.</summary>
+    internal void Flush()
+    {
+        Commits.Flush();
+        _answers.Flush();
+    }
+
     internal void SyncRecorded()
     {
         _voter.SendSynced();
@@ -250,7 +268,7 @@ public sealed class Quorum
     /// <summary>Takes every step that the inputs so far allow.</summary>
     internal void Settle()
     {
-        Ballots.Settle();
+        _ballot.Settle();
         _fence.Update(_voter.Waiting, _proposer.Promises);
         _voter.Settle();
         _proposer.Settle();

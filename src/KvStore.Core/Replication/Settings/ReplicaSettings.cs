@@ -117,6 +117,9 @@ public sealed record ReplicaSettings
     /// </summary>
     public long FollowClientsMs { get; init; } = UsualFollowClientsMs;
 
+    /// <summary>With terms: whether a node without a majority runs commands at level one, or refuses them.</summary>
+    public bool ServesWithoutMajority { get; init; }
+
     /// <summary><c>kv.consistency.wait-for-copy</c>: the first value of <see cref="CopyWait.Mode"/>.</summary>
     public CopyMode CopyMode { get; init; } = CopyMode.Auto;
 

@@ -2,6 +2,7 @@ using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Protocol.Resp;
 using KvStore.Serving.Pipeline;
+using KvStore.Serving.Sessions;
 
 namespace KvStore.Serving.Families.Connection;
 
@@ -16,6 +17,12 @@ internal static class HelloCommand
     /// <summary><c>HELLO [2 | 3 [AUTH user password] [SETNAME name]]</c>: all of it happens, or nothing.</summary>
     public static void Hello(ref CommandContext context)
     {
+        // Lettuce tries the next sentinel only if its handshake fails.
+        if (context.Session.SentinelOffset > 0 && context.Replica.Quorum.Refusal is not null)
+        {
+            (context.Session.Replies, context.Session.Closing) = (ReplyMode.Off, true);
+            return;
+        }
         var version = (long)context.Session.RespVersion;
         string? name = null;
         var login = 0;

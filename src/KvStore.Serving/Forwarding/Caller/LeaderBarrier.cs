@@ -142,12 +142,19 @@ internal sealed class LeaderBarrier(
 
     private void SkipLeader()
     {
-        // Without a majority's leader, nothing tells that a write would last or that a read is current.
-        if (_replica.Leadership.UsesTerms || !parts.Routes.Skipped.Add(group))
+        if (!MaySkip() || !parts.Routes.Skipped.Add(group))
             return;
         _replica.Leadership.Forwards.Fallbacks++;
         _sent?.Barrier.Wait.End();
         _next.Wait.End();
+    }
+
+    // A majority's own election is waited for in any case.
+    private bool MaySkip()
+    {
+        if (!_replica.ServesWithoutMajority)
+            return _replica.MayFallBack;
+        return group != _replica.Groups.Name || _replica.Quorum.MissingMajority is not null;
     }
 
     private void OnLeaderFound()

@@ -35,9 +35,11 @@ internal sealed class Repeats(Replica replica, NodeChooser nodes, OutgoingLinks 
         // The next leader may need seconds to recover a large entry.
         var dueMs = replica.Groups.RunningMs - replica.Administration.Settings.QuorumTimeoutMs
             - replica.Health.QuorumPatienceMs;
+        var isCutOff = _waiting.Count > 0 && replica.Quorum.MissingMajority is not null;
         foreach (var handle in _waiting)
         {
-            if (handle.Outcome is null && handle.DoubtSinceMs <= dueMs)
+            var isHopeless = isCutOff && handle is { Target: Target.Leader, Link.IsPeer: true };
+            if (handle.Outcome is null && (handle.DoubtSinceMs <= dueMs || isHopeless))
                 handle.Client.OnEnded(handle, RunOutcome.Lost);
         }
 

@@ -27,6 +27,9 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
     /// <summary>A stopping node waits only this long for either, because it closes its connections soon.</summary>
     private const long MaxMsWhenStopping = 1_000;
 
+    /// <summary>Commands wait this long for a majority that a restart may bring. Later ones are refused at once.</summary>
+    private const long MajorityGraceMs = 500;
+
     /// <summary>A command is sent again at once this often, and then with each tick.</summary>
     private const int QuickRetries = 3;
 
@@ -62,6 +65,9 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
         if (isDown && missingMs >= MaxDownMs)
             return Refuse(Errors.GroupDown(group), ref context);
 
+        if (target == Target.Leader && MissingMajority(group, missingMs) is { } gap)
+            return Refuse(Errors.NoMajorityPrefix + gap + Errors.NoMajorityRemedies, ref context);
+
         // A client that is blocked anyway outlasts a slow election.
         if (missingMs < PatienceMs(group, target) || IsBlockedAnyway(context.Session))
             return Defer(ref context);
@@ -82,7 +88,7 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
         if (hasLeaderFailed)
             barriers.Want(group);
         // The barriers decide how long such a command waits.
-        var canFallBack = isOptional && hasLeaderFailed && !replica.Leadership.UsesTerms;
+        var canFallBack = isOptional && hasLeaderFailed && replica.MayFallBack;
         if (!canFallBack && RefusalAfter(bounce, count) is { } refusal)
             return Refuse(refusal, ref context);
 
@@ -135,6 +141,13 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
         return bounce.Outcome == RunOutcome.NeedsLeader ? NoLeader(bounce.Target) : Errors.SlotMoving;
     }
 
+    private string? MissingMajority(string group, long missingMs)
+    {
+        // The voters of a new database may still be loading.
+        var waitMs = replica.Status.Term is null ? PatienceMs(group, Target.Leader) : MajorityGraceMs;
+        return group == _groups.Name && missingMs >= waitMs ? replica.Quorum.Refusal : null;
+    }
+
     private long PatienceMs(string group, Target target)
     {
         var settings = replica.Administration.Settings;
@@ -177,7 +190,7 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
         // A client that has not read this error must not commit its transaction unguarded.
         if (context.Spec.Has(CommandFlags.Watches))
             context.Session.BreakWatch();
-        if (!error.StartsWith(Errors.NoLeader, StringComparison.Ordinal))
+        if (!error.StartsWith(Errors.NoLeader, StringComparison.Ordinal) && !Errors.IsOfMinority(error))
             return Verdict.Refuse(error, context.Spec.Role);
 
         // Clients know NOLEADER as the reply to EXEC, without EXECABORT.

@@ -31,7 +31,7 @@ internal sealed class RouteFinder(
 
     /// <summary>The levels of a connection's commands in a group now.</summary>
     public ConsistencyLevels LevelsIn(string group, ClientSession session) =>
-        Skips(group) ? session.Levels : session.PreferredLevels;
+        Skips(group) ? PromisedIn(group, session) : session.PreferredLevels;
 
     /// <summary>The route of the current command. Without its batch, a read above level leader takes a round.</summary>
     public Route Find(Checks checks, CommandBatch? batch, ref readonly CommandContext context) => Route.Of(
@@ -54,6 +54,9 @@ internal sealed class RouteFinder(
             return true;
         return spec.MayWrite && !MayWriteFor(remote);
     }
+
+    private ConsistencyLevels PromisedIn(string group, ClientSession session) =>
+        Skips(group) && _replica.ServesWithoutMajority ? session.Levels.WithoutLeader : session.Levels;
 
     private bool MayWriteFor(IRemoteSession remote)
     {
@@ -132,7 +135,7 @@ internal sealed class RouteFinder(
 
         public CallKind Kind => spec.KindOf(arguments, session);
 
-        public ConsistencyLevels Promised => session.Levels;
+        public ConsistencyLevels Promised => node.PromisedIn(group, session);
 
         public ConsistencyLevels Preferred => session.PreferredLevels;
 

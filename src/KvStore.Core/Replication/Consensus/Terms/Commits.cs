@@ -10,14 +10,14 @@ namespace KvStore.Core.Replication.Consensus;
 // 2. Record. The term's first entry of consensus says where the previous leader's stream ends (TermRecord). The leader
 //    runs no command until a majority has synced that entry, and all that the leader has.
 // 3. Commit. A reply leaves when a majority has logged the stream as far as the reply's node had applied it. A voter
-//    votes only in the term that it has promised last (Ballots). No timeout releases a reply.
+//    votes only in the term that it has promised last (Ballot). No timeout releases a reply.
 // 4. Truncation. A replica drops what it has beyond a boundary (Deposition).
 //
 // So an acknowledged write survives. A majority logged it before any of them promised a later term. Every later
 // claimant hears one of them, fetches the write, and puts the boundary after it.
 //
 // The node of the client counts the majority. A leader logs a write before it sends it, so a follower that has the
-// write knows of two copies. With three voters it therefore sends no message.
+// write knows of two copies. With three voters it therefore sends no message. With more, it asks the leader.
 
 /// <summary>A place in a leader's stream.</summary>
 /// <param name="Origin">The leader.</param>
@@ -45,7 +45,7 @@ public sealed class Commits
     private readonly Peers _peers;
     private readonly Origins _origins;
     private readonly Electorate _electorate;
-    private readonly Ballots _ballots;
+    private readonly Ballot _ballot;
 
     // How far each other voter has voted, in this term and under this registry.
     private readonly Dictionary<ReplicaId, long> _votes = [];
@@ -58,11 +58,14 @@ public sealed class Commits
     private OriginMark _asked;
     private (OriginMark Mark, long AtMs)? _open;
 
-    internal Commits(ReplicaContext context, Peers peers, Origins origins, Electorate electorate, Ballots ballots) =>
-        (_context, _peers, _origins, _electorate, _ballots) = (context, peers, origins, electorate, ballots);
+    internal Commits(ReplicaContext context, Peers peers, Origins origins, Electorate electorate, Ballot ballot) =>
+        (_context, _peers, _origins, _electorate, _ballot) = (context, peers, origins, electorate, ballot);
 
     /// <summary>True if a reply that is made now may show a write that is not committed.</summary>
     public bool MustWait => Follow() is { } record && _origins.AppliedOf(record.Leader) > Count(record);
+
+    /// <summary>True if a follower cannot count a majority by itself, and will ask this leader.</summary>
+    public bool AreAskedFor => _record is { Voters.Majority: > 2 };
 
     /// <summary>The stream's writes up to this clock are committed.</summary>
     public ulong CommittedClock { get; private set; }
@@ -77,6 +80,9 @@ public sealed class Commits
     public long PatienceMs => _peers.Health.HasLostMajority
         ? _context.Times.TimeoutMs
         : _context.Settings.ForwardTimeoutMs + _peers.Health.PatienceMs;
+
+    /// <summary>The last mutation of the current term's stream that is known to be committed.</summary>
+    internal long Committed => Follow() is { } record ? Count(record) : 0;
 
     internal bool NeedsFlush => _isQuestionDue;
 
@@ -122,34 +128,41 @@ public sealed class Commits
         var clock = record.Leader == Self ? _context.Clock.Last : _origins.Of(record.Leader).Clock;
         _asked = new(_origins.AppliedOf(record.Leader), clock);
         _open ??= (_asked, _context.ElapsedMs);
+        var question = new CommitQuestion(Self, record.Term, _asked.Number);
+        if (record.Leader != Self)
+        {
+            _context.Outbox.SendWithoutData(record.Leader, question);
+            return;
+        }
         foreach (var voter in _electorate.Voters)
         {
-            if (IsWorthAsking(voter.Incarnation, record))
-                _context.Outbox.SendAfterWrite(voter.Incarnation, new CommitQuestion(Self, record.Term, _asked.Number));
+            if (IsWorthAsking(voter.Incarnation))
+                _context.Outbox.SendAfterWrite(voter.Incarnation, question);
         }
     }
 
-    internal void Receive(CommitVote vote)
+    internal void Receive(CommitAnswer answer)
     {
-        if (Follow() is not { } record || vote.Term != record.Term || vote.Registry != _registry)
+        if (Follow() is not { } record || answer.Term != record.Term)
             return;
-        if (_electorate.Find(vote.Replica) is not { } voter || vote.Replica == record.Leader)
+        if (answer.Replica == record.Leader)
+        {
+            Commit(answer.Number);
             return;
-        _votes[voter.VoterId] = Math.Max(_votes.GetValueOrDefault(voter.VoterId), vote.Number);
+        }
+        if (answer.Registry != _registry || _electorate.Find(answer.Replica) is not { } voter)
+            return;
+        _votes[voter.VoterId] = Math.Max(_votes.GetValueOrDefault(voter.VoterId), answer.Number);
         var open = _open;
         if (Count(record) >= open?.Mark.Number && _context.ElapsedMs - open.Value.AtMs < Thrift.HedgeMs)
-            Quickest = MissingVotes(record) == 1 ? vote.Replica : IncarnationId.None;
+            Quickest = MissingVotes(record) == 1 ? answer.Replica : IncarnationId.None;
     }
 
     // A question or its answer may be lost, and another voter may have become the quickest.
     internal void Tick() => Hedge();
 
-    private bool IsWorthAsking(IncarnationId voter, TermRecord record)
-    {
-        if (voter == Self || voter == record.Leader)
-            return false;
-        return Quickest == IncarnationId.None ? _peers.IsLive(_peers.Find(voter)) : voter == Quickest;
-    }
+    private bool IsWorthAsking(IncarnationId voter) =>
+        Quickest == IncarnationId.None ? _peers.IsLive(_peers.Find(voter)) : voter == Quickest;
 
     // Returns the current record; null if replies need no majority.
     private TermRecord? Follow()
@@ -180,15 +193,18 @@ public sealed class Commits
         if (last <= _committed)
             return _committed;
         var missing = MissingVotes(record);
-        var reached = missing <= 0 ? last : NumberWithVotes(missing);
-        _committed = Math.Max(_committed, Math.Min(reached, last));
-        if (_open is { } open && open.Mark.Number <= _committed)
-        {
-            var isAnswered = _asked.Number <= _committed;
-            CommittedClock = isAnswered ? _asked.Clock : open.Mark.Clock;
-            _open = isAnswered ? null : (_asked, _context.ElapsedMs);
-        }
+        Commit(missing <= 0 ? last : Math.Min(NumberWithVotes(missing), last));
         return _committed;
+    }
+
+    private void Commit(long number)
+    {
+        _committed = Math.Max(_committed, number);
+        if (_open is not { } open || open.Mark.Number > _committed)
+            return;
+        var isAnswered = _asked.Number <= _committed;
+        CommittedClock = isAnswered ? _asked.Clock : open.Mark.Clock;
+        _open = isAnswered ? null : (_asked, _context.ElapsedMs);
     }
 
     // The votes that a write needs which is applied here, beside this replica's and its leader's.
@@ -196,7 +212,7 @@ public sealed class Commits
     {
         var hasLeader = record.Leader != Self && record.LeaderVote != ReplicaId.None
             && _peers.Registry.IsCurrent(record.Leader);
-        return record.Voters.Majority - (hasLeader ? 1 : 0) - (_ballots.VotesIn(record) ? 1 : 0);
+        return record.Voters.Majority - (hasLeader ? 1 : 0) - (_ballot.VotesIn(record) ? 1 : 0);
     }
 
     private long NumberWithVotes(int needed)

@@ -18,6 +18,15 @@ internal sealed class Takeovers(
 
     private IncarnationId Self => context.Identity.Incarnation;
 
+    /// <summary>Whether a write's majority may have consisted of absent voters, and of those in doubt.</summary>
+    public static bool MayLackWrites(Voters voters, int absent, int inDoubt)
+    {
+        // If a majority has lost power, no voter may have the last writes. It goes on from the longest stream.
+        if (absent <= 0 || voters.IsMajority(inDoubt))
+            return false;
+        return voters.IsMajority(absent + inDoubt);
+    }
+
     /// <summary>Whether the voters that have promised, a majority, have every acknowledged write among them.</summary>
     /// <param name="promises">Their promises.</param>
     /// <param name="recovered">The entry that the claimant must propose again; null for none.</param>
@@ -25,10 +34,7 @@ internal sealed class Takeovers(
     {
         var absent = peers.Registry.VotingNodes - promises.Count;
         var inDoubt = promises.Count(promise => IsInDoubt(promise.Replica));
-        if (absent <= 0 || !electorate.Total.IsMajority(absent + inDoubt))
-            return true;
-        // A majority has lost power. No voter may have the last writes, so it goes on from the longest stream.
-        if (electorate.Total.IsMajority(inDoubt))
+        if (!MayLackWrites(electorate.Total, absent, inDoubt))
             return true;
         // A leader logs each write before it sends it.
         var last = (recovered is null ? null : TermRecord.Of(recovered)) ?? context.Term;

@@ -25,8 +25,8 @@ public sealed record CopyConfirmation(IncarnationId Replica, IncarnationId Origi
 public sealed record EarlyMutations(Mutations Mutations) : CopyMessage(Mutations.Origin);
 
 /// <summary>
-/// "Tell me when you have logged the stream of <paramref name="Term"/> up to <paramref name="Number"/>." Any replica
-/// whose replies wait asks that, and repeats it with each tick.
+/// The leader asks a voter to log the stream of <paramref name="Term"/> up to <paramref name="Number"/>, or a follower
+/// asks the leader whether that is committed. It is repeated with each tick.
 /// </summary>
 public sealed record CommitQuestion(IncarnationId Replica, VersionStamp Term, long Number) : CopyMessage(Replica)
 {
@@ -35,10 +35,10 @@ public sealed record CommitQuestion(IncarnationId Replica, VersionStamp Term, lo
 }
 
 /// <summary>
-/// "I vote in <paramref name="Term"/>, have promised no later one, and have logged its stream up to
-/// <paramref name="Number"/>." It counts only for a replica that knows the same <paramref name="Registry"/>.
+/// From the leader: the stream of <paramref name="Term"/> is committed up to <paramref name="Number"/>. From a voter:
+/// it has logged that much, and has promised no later term. That vote counts only under its <paramref name="Registry"/>.
 /// </summary>
-public sealed record CommitVote(IncarnationId Replica, VersionStamp Term, long Number, ulong Registry)
+public sealed record CommitAnswer(IncarnationId Replica, VersionStamp Term, long Number, ulong Registry)
     : CopyMessage(Replica)
 {
     /// <inheritdoc/>
