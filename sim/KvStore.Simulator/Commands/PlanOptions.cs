@@ -162,10 +162,9 @@ internal sealed class PlanOptions
     public RunPlan Draw(ParseResult parsed, long seed)
     {
         var plan = DrawMode(parsed, seed);
-        plan = parsed.GetValue(_terms) ? TermsPlan.Of(plan) : plan;
-        return parsed.GetValue(_copyMode) is { } mode
-            ? plan with { Replica = plan.Replica with { CopyMode = mode } }
-            : plan;
+        if (parsed.GetValue(_copyMode) is { } mode)
+            plan = plan with { Replica = plan.Replica with { CopyMode = mode } };
+        return parsed.GetValue(_terms) ? TermsPlan.Of(plan) : plan;
     }
 
     /// <summary>What has to be said with a seed to have the same plan again.</summary>

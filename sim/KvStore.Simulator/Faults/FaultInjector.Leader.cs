@@ -13,7 +13,7 @@ internal sealed partial class FaultInjector
     private bool IsHealthy => cluster.Machines.All(
         m => m is { IsRunning: true, Process: { IsStopping: false, Replica: { Ready: true } replica } }
             && replica.Status.Peers.Count(static peer => peer.Ready) == cluster.GroupOf(m).Count - 1
-            && (replica.Quorum.IsVoting || m.Disk is not null || !plan.NeedsMajority));
+            && (replica.Quorum.IsVoting || m.Disk is not null || !(plan.HasTerms || plan.Workload.IsStrong)));
 
     private Machine? LeaderOf(string group) => cluster.Running.FirstOrDefault(
         m => m.Group == group && m.Process!.Replica is { Leadership.IsLeading: true });

@@ -155,7 +155,7 @@ internal sealed class SectorDamage(
     private IEnumerable<ReadableCommits> Read(Machine machine, SimulatedDisk disk)
     {
         var folder = disk.Identify(new IncarnationId(1));
-        var settings = plan.Replica with { Durable = true };
+        var settings = plan.Replica with { Durable = true, NewestProtocol = machine.Build.ProtocolIn(plan) };
         IDisk?[] places = [disk.AfterPowerCut(new Random(0), PowerLoss.All), disk.MountUnmerged()];
         foreach (var (index, files) in places.OfType<IDisk>().Index())
         {

@@ -29,6 +29,16 @@ internal sealed class Promises
             _keys[written.Key] = written;
     }
 
+    /// <summary>Releases it from some mutations.</summary>
+    public void Remove(Func<Written, bool> isReleased)
+    {
+        foreach (var (key, written) in _keys)
+        {
+            if (isReleased(written))
+                _keys.Remove(key);
+        }
+    }
+
     /// <summary>What a replica lacks of it, in words; null when nothing.</summary>
     /// <param name="replica">The replica.</param>
     /// <param name="isGone">Whether a key can be absent since something no older than a version took it away.</param>

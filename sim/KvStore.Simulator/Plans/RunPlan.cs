@@ -127,7 +127,7 @@ internal sealed record RunPlan
     /// <summary>True if faults that would exceed the fault model are left out.</summary>
     [JsonIgnore]
     public bool IsWithinFaultModel =>
-        !IsCalm && !HasDisasters && (Groups > 1 || NeedsMajority);
+        !IsCalm && !HasDisasters && (Groups > 1 || HasTerms || Workload.IsStrong);
 
     /// <summary>True if its clients are at the default level or at leader, and every reply needs a majority.</summary>
     [JsonIgnore]

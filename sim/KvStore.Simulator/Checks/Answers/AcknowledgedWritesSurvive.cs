@@ -78,6 +78,11 @@ internal sealed class AcknowledgedWritesSurvive(RunView view) : Invariant(view)
     {
         if (_flushes.Exists(flush => flush.Origin == truncation.Origin && View.Boundaries.IsDropped(flush)))
             OnRebuildBegun(machine);
+        // "Copies survive a loss" checks that no such write was acknowledged, unless wait-for-copy is off.
+        if (!View.Plan.HasTerms)
+            return;
+        foreach (var holding in _holdings.Values)
+            holding.Promises.Remove(View.Boundaries.IsDropped);
     }
 
     public override void OnReturned(ClientOperation operation)

@@ -28,6 +28,10 @@ internal sealed class CopiesSurviveALoss(RunView view) : Invariant(view)
 
     public override bool Applies => View.Plan.HasCopies;
 
+    private string? MajorityLoss => View.Plan is { HasTerms: true, HasDisasters: true }
+        ? "a majority may have lost its power or its data"
+        : null;
+
     public override void OnEnding(Machine machine)
     {
         // A follower writes only at level one, where nothing waits for the writes of another node.
@@ -40,7 +44,7 @@ internal sealed class CopiesSurviveALoss(RunView view) : Invariant(view)
         Checked();
         View.Coverage.Hit("uncopied writes were discarded");
         if (_shown.TryGetValue(truncation.Origin, out var shown) && shown.Written.Number > truncation.End.Number)
-            Fail($"{machine} drops {shown.Written}, after {shown.By}");
+            FailUnless(MajorityLoss, $"{machine} drops {shown.Written}, after {shown.By}");
     }
 
     public override void OnReturned(ClientOperation operation)

@@ -182,8 +182,6 @@ internal sealed class ReplicaLife
         var hasStopped = peer.Ready && !status.Ready;
         if (hasStopped && isOlder)
             return false;
-        var before = peer.Vector;
-        var isNews = peer.Health.StatusAgeMs >= _context.Settings.StatusIntervalMs / 2;
         var hasBegun = status.Ready && !peer.Ready;
         peer.Note(status, _context.Time.WallMs);
         peer.Identity.OnStatus(status, _context);
@@ -201,9 +199,7 @@ internal sealed class ReplicaLife
         // A boundary may have made it another incarnation, which would refuse writes until the next tick.
         if (_context.Stage.IsServing && !_peers.Registrations.HasRegistered)
             Registrar.EnsureRegistered();
-        // A second status right after the first does not show that any mutation is late.
-        if (isNews)
-            _stream.NoteMissed(before, status.Applied);
+        NoteMissed(peer, status);
         if (_context.Stage.IsServing && hasBegun)
             peer.Sync.Schedule(SyncSessionReason.Returned);
         _stream.Origins.Observe(status);
@@ -220,6 +216,16 @@ internal sealed class ReplicaLife
         if (!_collector.TryAdopt(status))
             Divergences.OnMissedDeletions(peer);
         return true;
+    }
+
+    // A status right after another does not show that any mutation is late. In an election, all follow that closely.
+    private void NoteMissed(Peer peer, ReplicaStatus status)
+    {
+        var (before, atMs) = peer.Progress.Compared;
+        if (_context.ElapsedMs - atMs < _context.Settings.StatusIntervalMs / 2)
+            return;
+        _stream.NoteMissed(before, status.Applied);
+        peer.Progress.Compared = (status.Applied, _context.ElapsedMs);
     }
 
     private void Register(Peer peer, ReplicaStatus status)

@@ -3,6 +3,9 @@ namespace KvStore.Core.Replication.Membership;
 /// <summary>The mutations that a peer has reported between its statuses.</summary>
 internal sealed class PeerProgress
 {
+    /// <summary>The vector of its last status that was searched for missed mutations, and when.</summary>
+    public (VersionVector Applied, long? AtMs) Compared { get; set; } = (VersionVector.Empty, null);
+
     /// <summary>Shows the write window that the peer receives mutations which it cannot apply yet.</summary>
     public MarkerWait Marker;
 
