@@ -26,6 +26,8 @@ namespace KvStore.Simulator.Commands;
 // * --forgets has the voters forget a replica during a long partition. Without the option, a quarter of the seeds do.
 // * --upgrades runs the same code with a lower protocol version as its old build. Only RollingUpgradeTests runs real
 //   old code.
+// * --terms keeps faults within the fault model, in which only a minority loses its power. With --leader or
+//   --collections it adds changes of voters and a bank, and judges the whole run as at level linearizable.
 // * --recoveries draws its own sizes, and the settings of kv.consistency and kv.cluster (SettingDraws).
 // * --resizes has only faults that destroy no data.
 // * --mishaps lets two sides commit apart, and the operator runs kv keep when asked. No such run is linearizable, so no
@@ -142,6 +144,8 @@ internal sealed class PlanOptions
             if (Array.Find([_resets, _losses], result.GetValue) is { } ofLeader
                 && !result.GetValue(_leader) && !result.GetValue(_collections))
                 result.AddError($"{ofLeader.Name} needs --leader or --collections.");
+            if (result.GetValue(_terms) && result.GetValue(_upgrades))
+                result.AddError("--upgrades reaches protocol 21 by itself, and does not combine with --terms.");
             if (result.GetValue(_losses) && result.GetResult(_copyMode) is not null)
                 result.AddError("--losses chooses wait-for-copy itself.");
             if (result.GetValue(_recoveries)
@@ -194,7 +198,9 @@ internal sealed class PlanOptions
             return OverloadPlan.Draw(seed, parsed.GetValue(_groups));
         var plan = PlanGenerator.Draw(seed) with
         {
-            HasDisasters = parsed.GetValue(_disasters), HasTerms = parsed.GetValue(_terms),
+            HasDisasters = parsed.GetValue(_disasters),
+            HasTerms = parsed.GetValue(_terms),
+            HasUpgrades = parsed.GetValue(_upgrades),
         };
         if (parsed.GetValue(_forgets))
             plan = ReturnPlan.Of(plan);

@@ -73,7 +73,7 @@ internal sealed class FaultModel(RunPlan plan, SimulatedCluster cluster)
     /// <summary>Notes a power cut of machines, unless a majority would lose writes that it has acknowledged.</summary>
     public bool TryCutPower(params IReadOnlyList<Machine> machines)
     {
-        if (!plan.HasTerms || AllowsDisasters || plan.Durability is null or { Fsync: FsyncPolicy.Always })
+        if (!plan.MayUseTerms || AllowsDisasters || plan.Durability is null or { Fsync: FsyncPolicy.Always })
             return true;
         if (!machines.All(machine => StaysMinority(machine.Group, machines)))
             return false;
@@ -178,7 +178,7 @@ internal sealed class FaultModel(RunPlan plan, SimulatedCluster cluster)
     private bool KeepsQuorum(Replica peer, HashSet<ReplicaId> kept)
     {
         var voters = peer.Status.Registry.Current.Where(static e => e.Votes).Select(static e => e.ReplicaId).ToList();
-        if (!plan.HasTerms && !plan.Workload.IsStrong)
+        if (!plan.MayUseTerms && !plan.Workload.IsStrong)
             return true;
         return 2 * voters.Count(kept.Contains) > Math.Max(voters.Count, plan.GroupSize);
     }

@@ -36,6 +36,6 @@ internal static class CalmPlan
     }
 
     // The other voters must suffice meanwhile. A voter in memory would lose its data, which is a fault.
-    private static bool MayRestart(RunPlan plan) => (!plan.Workload.IsStrong && !plan.HasTerms)
+    private static bool MayRestart(RunPlan plan) => (!plan.Workload.IsStrong && !plan.MayUseTerms)
         || plan is { GroupSize: > 2, Durability: not null, Workload.Level: not ConsistencyLevel.All };
 }

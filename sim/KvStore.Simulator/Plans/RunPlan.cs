@@ -127,7 +127,11 @@ internal sealed record RunPlan
     /// <summary>True if faults that would exceed the fault model are left out.</summary>
     [JsonIgnore]
     public bool IsWithinFaultModel =>
-        !IsCalm && !HasDisasters && (Groups > 1 || HasTerms || Workload.IsStrong);
+        !IsCalm && !HasDisasters && (Groups > 1 || MayUseTerms || Workload.IsStrong);
+
+    /// <summary>True if protocol 21 is active from the start, or may become so.</summary>
+    [JsonIgnore]
+    public bool MayUseTerms => HasTerms || HasUpgrades;
 
     /// <summary>True if its clients are at the default level or at leader, and every reply needs a majority.</summary>
     [JsonIgnore]

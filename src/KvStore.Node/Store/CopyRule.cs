@@ -27,8 +27,12 @@ internal sealed class CopyRule(Replica replica)
             return false;
         if (!_copies.MustWait && !_copies.HasPromise && !_copies.IsPromiseOutdated)
             return false;
-        if (StaysLocal(batch, numberBefore))
-            return ReplyAtOnce(IsWrite(batch, numberBefore));
+        if (_copies.Mode == CopyMode.Auto && !batch.Session.HasUsedLeader)
+        {
+            var isWrite = replica.Status.LastNumber != numberBefore || batch.Commands.HasWrites;
+            if (batch.Session.StaysLocal(isWrite))
+                return ReplyAtOnce(isWrite);
+        }
         if (_copies.IsPromiseOutdated && replica.Ready && !StatusCommands.AreAll(batch.Commands))
             _copies.RenewPromise(numberBefore);
         // The copy of a large write takes long, and reads of other keys need not wait for it.
@@ -53,27 +57,21 @@ internal sealed class CopyRule(Replica replica)
         // A later stream does not make up for that.
         if (owed is { } earlier && _commits.StandingOf(earlier) == CommitStanding.Dropped)
             return owed;
-        if (StatusCommands.AreAll(batch.Commands) || IsOutsideStream(batch, numberBefore))
+        if (!ShowsStream(batch, numberBefore) || StatusCommands.AreAll(batch.Commands))
             return owed;
         var isOld = _reads.ShowNothingSince(batch.Commands, batch.Session.Database, _commits.CommittedClock);
         return isOld ? owed : _commits.Request();
     }
 
-    private bool IsOutsideStream(ClientBatch batch, long numberBefore)
+    private bool ShowsStream(ClientBatch batch, long numberBefore)
     {
+        if (batch.Session.HasLeadersData)
+            return true;
         // A boundary would drop a leader's write at level one too.
-        if (LeadsLastTerm && IsWrite(batch, numberBefore))
-            return false;
-        var hasFallenBack = replica.Administration.Settings.ServesWithoutMajority && !batch.Session.HasUsedLeader;
-        return hasFallenBack || StaysLocal(batch, numberBefore);
+        if (LeadsLastTerm && replica.Status.LastNumber != numberBefore)
+            return true;
+        return _copies.Mode == CopyMode.On && !batch.Session.HasUsedLeader && replica.Quorum.MissingMajority is null;
     }
-
-    private bool StaysLocal(ClientBatch batch, long numberBefore) =>
-        _copies.Mode == CopyMode.Auto && !batch.Session.HasUsedLeader
-        && batch.Session.StaysLocal(IsWrite(batch, numberBefore));
-
-    private bool IsWrite(ClientBatch batch, long numberBefore) =>
-        replica.Status.LastNumber != numberBefore || batch.Commands.HasWrites;
 
     private bool ReplyAtOnce(bool isWrite)
     {

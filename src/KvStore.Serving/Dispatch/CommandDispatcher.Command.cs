@@ -59,6 +59,8 @@ public sealed partial class CommandDispatcher
             GatherStart start => Remote.Router.Scatter(start, ref context),
             _ => null,
         };
+        if (resumed?.Kind == VerdictKind.Answered)
+            context.Session.Batch.HasLeadersData |= context.Session.Batch.HasUsedLeader;
         if (resumed is { Kind: not (VerdictKind.Answered or VerdictKind.Wait) } verdict)
             CarryOut(verdict, batch, ref context, ref state);
         return resumed is not null;

@@ -92,7 +92,10 @@ internal sealed class Admission(
         if (checks != Checks.None)
             return checks;
         session.Batch.HasUsedLeader |= state.IsAtLeader;
-        return state.IsAtLeader || RunsAtOnce(spec, in context) ? Checks.None : Checks.Place;
+        if (!state.IsAtLeader && !RunsAtOnce(spec, in context))
+            return Checks.Place;
+        session.Batch.HasLeadersData |= state.IsAtLeader;
+        return Checks.None;
     }
 
     /// <summary>Makes those checks for the current command.</summary>
@@ -108,6 +111,7 @@ internal sealed class Admission(
         if (waits.Hold(route, checks, batch, ref context) is { } wait)
             return wait;
         Count(route, checks, in context);
+        context.Session.Batch.HasLeadersData |= route is { RunsHere: true, Level: ConsistencyLevel.Leader };
         return route.RunsHere ? Verdict.Run : Verdict.Forward(route.Destination);
     }
 
@@ -132,9 +136,11 @@ internal sealed class Admission(
         session.Batch.HasUsedLeader = true;
         if (level > ConsistencyLevel.Leader)
             return false;
-        if (_leadership.IsLeading)
-            return !waits.MayAwaitRound;
-        return session.Batch.IsCaughtUp && routes.Find(Checks.None, batch: null, in context).RunsHere;
+        var runsHere = _leadership.IsLeading
+            ? !waits.MayAwaitRound
+            : session.Batch.IsCaughtUp && routes.Find(Checks.None, batch: null, in context).RunsHere;
+        session.Batch.HasLeadersData |= runsHere;
+        return runsHere;
     }
 
     private void Count(Route route, Checks checks, ref readonly CommandContext context)

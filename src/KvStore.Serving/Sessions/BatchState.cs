@@ -18,6 +18,9 @@ internal struct BatchState
     /// <summary>True once a command has needed or preferred this group's leader.</summary>
     public bool HasUsedLeader { get; set; }
 
+    /// <summary>True once such a command has run, here or there, and was not only refused.</summary>
+    public bool HasLeadersData { get; set; }
+
     /// <summary>True once a replica has handed a command back for its leader.</summary>
     public bool WasHandedBack { get; set; }
 

@@ -224,6 +224,9 @@ public sealed partial class ClientSession : ICommandClient
     /// <summary>True if a command of its current batch has run in the leader's order.</summary>
     public bool HasUsedLeader => Batch.HasUsedLeader;
 
+    /// <summary>True if a reply of its current batch may show the leader's writes.</summary>
+    public bool HasLeadersData => Batch.HasLeadersData;
+
     /// <summary>The levels with which connections begin: <c>kv.consistency</c>.</summary>
     public ConsistencyLevels DefaultLevels
     {

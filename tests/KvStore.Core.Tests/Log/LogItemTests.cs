@@ -47,6 +47,15 @@ public sealed class LogItemTests
         new BoundariesItem([new(new(1), 2, BoundaryPhase.Recorded, new(3, 4), 5) { Witnesses = [new(6)] }]),
         new TruncationItem(new(1), new(2, 3), IsLast: true, [[4, 5]]),
         new DatabaseFlushItem(new(2, new(3)), Database: 1_000),
+        new TermItem(new(Generation: 1, Number: 2, new(3, new(4)))
+        {
+            Epoch = 5,
+            Voters = new(6),
+            LeaderVote = new(7),
+            Start = new(8, 9),
+            Boundaries = [new(new(10), 2, BoundaryPhase.Recorded, new(11, 12), 13)],
+        }),
+        new BootItem(5),
     ];
 
     [Theory]
@@ -86,6 +95,13 @@ public sealed class LogItemTests
         Convert.ToHexString(Encode(items[32])).ShouldBe(
             "260100000000000000020000000000000003000000000000000101000000020000000405", "protocol 20");
         Convert.ToHexString(Encode(items[33])).ShouldBe("2702000000000000000300000000000000FFE803", "protocol 20");
+        Convert.ToHexString(Encode(items[34])).ShouldBe(
+            "28" + Longs(1, 2, 3, 4, 5) + "06000000" + Longs(7, 8, 9) + "01000000" + Longs(10, 2, 11, 12, 13),
+            "protocol 21");
+        Convert.ToHexString(Encode(items[35])).ShouldBe("29" + Longs(5), "protocol 21");
+
+        static string Longs(params long[] values) =>
+            Convert.ToHexString([.. values.SelectMany(BitConverter.GetBytes)]);
     }
 
     [Theory]

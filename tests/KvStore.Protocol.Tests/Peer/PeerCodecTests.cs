@@ -166,6 +166,8 @@ public sealed class PeerCodecTests
         new ReplicaStatus(new(7), "", "", Ready: true, 0, Vector) { Leader = new(1, new(2), 3, true, false) },
         new LeaderMove(new(9)),
         new ClientLoad(new(9), 50_000),
+        new CommitQuestion(new(7), new(8, new(9)), 10),
+        new CommitAnswer(new(7), new(8, new(9)), 10, Registry: 11),
     ];
 
     private static readonly PeerMessage[] OfVersion7 =
@@ -265,7 +267,7 @@ public sealed class PeerCodecTests
             Should.Throw<FormatException>(() => PeerCodec.Decode(bytes[..cut], manifest));
         Should.Throw<FormatException>(() => PeerCodec.Decode([.. bytes, 0], manifest));
         Should.Throw<FormatException>(() => PeerCodec.Decode(bytes, " "));
-        foreach (var version in (byte[])[13, ProtocolVersion.Newest + 1])
+        foreach (var version in (byte[])[13, ProtocolVersion.Terms + 1])
         {
             bytes[0] = version;
             Should.Throw<FormatException>(() => PeerCodec.Decode(bytes, manifest)).Message.ShouldContain(

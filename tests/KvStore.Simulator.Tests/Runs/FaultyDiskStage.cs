@@ -21,7 +21,7 @@ internal sealed class FaultyDiskStage : IDisposable
 
     public FaultyDiskStage(
         int nodes, FsyncPolicy fsync = FsyncPolicy.Interval, long forgetAfterMs = ReplicaSettings.WhenNeeded,
-        long valuesInMemoryBytes = 0, long segmentBytes = 512 * 1024)
+        long valuesInMemoryBytes = 0, long segmentBytes = 512 * 1024, Func<RunPlan, RunPlan>? vary = null)
     {
         SynchronizationContext.SetSynchronizationContext(new QueueContext(_queue));
         var plan = PlanGenerator.Draw(1) with
@@ -40,6 +40,7 @@ internal sealed class FaultyDiskStage : IDisposable
             Disks = DiskFaults.None,
             Links = LinkFaults.None,
         };
+        plan = vary?.Invoke(plan) ?? plan;
         Cluster = new(plan, new Streams(plan.Seed), _queue, new Trace(_queue, output: null));
         foreach (var machine in Cluster.Machines)
             Cluster.Start(machine);

@@ -58,6 +58,11 @@ public sealed class SeedTests
         static plan => ConsensusPlan.Of(LeaderPlan.Of(plan), ConsistencyLevel.Linearizable), " --linearizable");
 
     [Fact]
+    [Trait("Category", "Gate")]
+    public void Seeds_with_terms_lose_no_acknowledged_write() =>
+        Pass(Sweep, static seed => TermsPlan.Of(WithLeader(seed)), " --leader --terms");
+
+    [Fact]
     public void Seeds_at_level_leader_pass() => Pass(Sweep, WithLeader, " --leader");
 
     [Fact]

@@ -79,7 +79,7 @@ internal sealed class AcknowledgedWritesSurvive(RunView view) : Invariant(view)
         if (_flushes.Exists(flush => flush.Origin == truncation.Origin && View.Boundaries.IsDropped(flush)))
             OnRebuildBegun(machine);
         // "Copies survive a loss" checks that no such write was acknowledged, unless wait-for-copy is off.
-        if (!View.Plan.HasTerms)
+        if (!View.Plan.MayUseTerms)
             return;
         foreach (var holding in _holdings.Values)
             holding.Promises.Remove(View.Boundaries.IsDropped);

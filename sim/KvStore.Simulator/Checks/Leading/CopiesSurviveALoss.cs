@@ -28,7 +28,7 @@ internal sealed class CopiesSurviveALoss(RunView view) : Invariant(view)
 
     public override bool Applies => View.Plan.HasCopies;
 
-    private string? MajorityLoss => View.Plan is { HasTerms: true, HasDisasters: true }
+    private string? MajorityLoss => View.Plan is { MayUseTerms: true, HasDisasters: true }
         ? "a majority may have lost its power or its data"
         : null;
 

@@ -2,6 +2,7 @@ using KvStore.Commands.Execution;
 using KvStore.Core.Binary;
 using KvStore.Core.Flow;
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.Consensus;
 using KvStore.Core.Replication.Messages;
 using KvStore.Protocol.Resp;
 using KvStore.Serving.Forwarding.Links;
@@ -34,6 +35,9 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
         new(replica, isStrict: isPeer) { IsForRound = static request => request.Session.IsInRounds };
 
     private readonly PositionQueue<(RemoteSession Session, long Number)> _forReplica = new(replica, isStrict: false);
+
+    // Repeats of another group, whose receipts may be among uncommitted writes. At most one for each session.
+    private readonly Queue<((RemoteSession Session, long Number) Request, StreamMark Mark)> _uncommitted = new();
     private int _blocked;
     private long _lastProbe;
     private (long FromBytes, long Bytes, long SentMs)? _sample;
@@ -76,7 +80,8 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
     public bool IsLost => _isOverrun || IsOutdated || transport.IsLost(link);
 
     /// <summary>True while <see cref="StartRequests"/> has requests to look at.</summary>
-    public bool HasWaiting => !_hasEnded && (_forLeader.HasWaiting || _forReplica.HasWaiting);
+    public bool HasWaiting =>
+        !_hasEnded && (_forLeader.HasWaiting || _forReplica.HasWaiting || _uncommitted.Count > 0);
 
     /// <summary>True while a probe is unanswered.</summary>
     public bool IsProbing => !HasAnswered(_lastProbe);
@@ -170,7 +175,14 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
         var isDeposed = IsClosed || !leadership.HasRole;
         var leaderRefusal = isDeposed ? RunOutcome.NeedsLeader : RunOutcome.Overdue;
         while (_forLeader.TryTake(HasLease && leadership.IsLeading, isDeposed, out var next, out var reached))
-            Start(next, hasPosition: reached is not null, otherwise: leaderRefusal);
+        {
+            if (reached is not null && MayReplayUncommitted(next.Session))
+                _uncommitted.Enqueue((next, replica.Quorum.Commits.Request()));
+            else
+                Start(next, hasPosition: reached is not null, otherwise: leaderRefusal);
+        }
+        while (_uncommitted.TryPeek(out var first) && (IsCommitted(first.Mark) || !leadership.IsLeading))
+            Start(_uncommitted.Dequeue().Request, hasPosition: leadership.IsLeading, otherwise: RunOutcome.NeedsLeader);
         while (_forReplica.TryTake(HasLease, isRefused: false, out var next, out var reached))
             Start(next, hasPosition: reached is not null, otherwise: RunOutcome.Overdue);
     }
@@ -293,6 +305,12 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
         else
             Queue(session);
     }
+
+    // A peer waits for the commit itself.
+    private bool MayReplayUncommitted(RemoteSession session) =>
+        !isPeer && session is { Request.IsRepeat: true, IsInRounds: false } && replica.Quorum.Commits.MustWait;
+
+    private bool IsCommitted(StreamMark mark) => replica.Quorum.Commits.StandingOf(mark) == CommitStanding.Committed;
 
     // A round looks for its receipts itself.
     private RunOutcome? Recall(RemoteSession session) =>
