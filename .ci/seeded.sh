@@ -23,6 +23,7 @@ safety_modes=(
   --cold{," --leader --bulk"," --linearizable --bulk"," --forgets"," --chunks"," --watch"," --leader --calm"}
   "--cold --groups"{," --linearizable"}
   "--disasters "{--quorum,--linearizable}
+  "--terms "{--leader,--collections,--linearizable,"--groups --leader","--leader --"{calm,forgets,pipelines}}
   "--disasters --groups"{," --linearizable"," --collections"," --pins --leader"}
 )
 upgrade_modes=("--upgrades "{--forgets,"--leader --calm",--linearizable,--groups,--leader})

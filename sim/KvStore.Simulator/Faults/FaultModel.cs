@@ -15,11 +15,12 @@ namespace KvStore.Simulator.Faults;
 // * At least half of the map's acceptors have their data. At quorum and above, a majority of each group's voters has.
 // * With groups, a node starts without its data only under kv.cluster.wait-for-majority. Without that setting, faults
 //   also begin only after the cluster has formed.
+// * At protocol 21, only a minority is in doubt after power cuts or without its data, unless every write is synced.
 // * The operator forgets only a replica whose data is gone.
 // * With groups, a restored copy is from after the first slot map.
 //
-// With --groups, --quorum or --linearizable, this class leaves out each fault that would break one of these rules, so
-// that every check applies. The exception is a damaged majority, where each commit stays readable on some disk.
+// With --groups, --quorum, --linearizable, --terms or --upgrades, this class leaves out each fault that would break one
+// of these rules, so that every check applies. The exception is a damaged majority, where each commit stays readable.
 // --disasters lifts the rules. With groups it also destroys most or all disks of one, so the cluster may "fork". In
 // every mode, damage is accepted only while the rest of the group is intact, and no other data is lost until that node
 // has caught up.

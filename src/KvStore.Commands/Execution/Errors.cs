@@ -81,7 +81,7 @@ internal static class Errors
 
     public const string NoLeader = "NOLEADER no leader was ready for the command in time; not applied";
 
-    /// <summary>The code on which clients leave a node that cannot run their commands, and look for the leader.</summary>
+    /// <summary>On this code, clients leave a node and look for the leader.</summary>
     public const string NoMajorityPrefix = "READONLY no majority: ";
 
     /// <summary>Follows the cause.</summary>

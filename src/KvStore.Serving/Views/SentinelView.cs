@@ -18,7 +18,7 @@ public sealed class SentinelView(Replica replica)
     /// <summary>The name by which they ask for the master.</summary>
     public string MasterName { get; set; } = "mymaster";
 
-    /// <summary>A master that is down, whose replica this node claims to be while it has no majority; else null.</summary>
+    /// <summary>Without a majority, this node is the replica of this master, which is down; otherwise null.</summary>
     internal TopologyNode? UnreachableMaster
     {
         get

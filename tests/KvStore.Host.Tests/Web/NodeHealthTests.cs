@@ -9,6 +9,15 @@ public sealed class NodeHealthTests
     private static NodeStatus Well => Statuses.Well;
 
     [Fact]
+    public void A_node_without_a_majority_is_not_ready_and_still_serves_level_one()
+    {
+        var status = Well with { MissingMajority = "this node reaches 1 of 3 voters" };
+
+        NodeHealth.Unready(status, TimeSpan.Zero).ShouldBe(["this node reaches 1 of 3 voters"]);
+        NodeHealth.NotServing(status, TimeSpan.Zero).ShouldBeEmpty();
+    }
+
+    [Fact]
     public void A_node_that_is_up_complete_and_takes_writes_is_ready() =>
         NodeHealth.Unready(Well, TimeSpan.FromSeconds(1)).ShouldBeEmpty();
 

@@ -110,7 +110,7 @@ internal sealed class ReplicaContext
     /// <summary>The view of the leadership that statuses report. Written by the election.</summary>
     public LeaderView Leader { get; set; }
 
-    /// <summary>The last committed record of this database; null for none. Written by <see cref="Boundaries"/>.</summary>
+    /// <summary>The last committed record of this database, if any. Written by <see cref="Boundaries"/>.</summary>
     public TermRecord? Term { get => field?.Generation == Registry.Generation ? field : null; set; }
 
     /// <summary>The term in which this replica may run commands, if any. Written by <see cref="Proposer"/>.</summary>
@@ -119,7 +119,7 @@ internal sealed class ReplicaContext
     /// <summary>True from protocol 21 on. A record may arrive before this replica has synced that version.</summary>
     public bool UsesTerms => Term is not null || ActiveProtocol >= ProtocolVersion.Terms;
 
-    /// <summary>True if a leader needs a term. The only replica does without, so that a full disk stops no read.</summary>
+    /// <summary>True if a leader needs a term. The only replica does without, and so reads on a full disk.</summary>
     public bool NeedsMajority => UsesTerms && !(_hasOnlyOneReplica && LeastVoters <= 1);
 
     /// <summary>The log's last promise to wait for copies; null for none. Written by <see cref="CopyWait"/>.</summary>
@@ -177,7 +177,8 @@ internal sealed class ReplicaContext
     /// Stands for a registry in the answers of a sync session. A session brings commits without their records, so both
     /// sides must know the same last one.
     /// </summary>
-    public ulong WithTerm(ulong registry) => Term is { } record ? ByteHash.Mix(registry, (ulong)record.Number) : registry;
+    public ulong WithTerm(ulong registry) =>
+        Term is { } record ? ByteHash.Mix(registry, (ulong)record.Number) : registry;
 
     public void Advance(long wallMs, long monotonicMs)
     {

@@ -79,7 +79,7 @@ public sealed partial class HealthTracker
     /// <summary>True if this replica and the voters that are not absent are a majority.</summary>
     internal bool IsMajorityPresent => All.Count(node => node.IsPresent && Votes(node.Node)) >= Needed;
 
-    /// <summary>True if they have been none for the timeout. A refused connection may only be a proxy's restart.</summary>
+    /// <summary>True if they have been none for the timeout. A refused connection alone may be brief.</summary>
     internal bool HasLostMajority => All.Count(node => Votes(node.Node) && node.WasInContact) < Needed;
 
     private IncarnationId Self => _context.Identity.Incarnation;

@@ -2,10 +2,10 @@ using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Leader;
 
-// Writes run on one elected replica, as in primary-copy replication. Unlike Raft's, the election needs no majority, so
-// each side of a partition has a leader and the store stays available. One leader serves all keys of a group, because
-// transactions and scripts may name any of them, and every node applies every write anyway. For the higher levels, the
-// same leader also gets a term from a majority (Quorum).
+// Writes run on one elected replica, as in primary-copy replication. One leader serves all keys of a group, because
+// transactions and scripts may name any of them, and every node applies every write anyway. At protocol 20 the election
+// needs no majority, so each side of a partition has a leader, and only the higher levels get a term (Quorum). From 21
+// on it only nominates: a claimant leads once a majority has given it a term, and while it hears one (Commits).
 //
 // Each status says whom its sender follows, and whether the sender is eligible: it serves, accepts writes, is not
 // stopping, and has a time that it trusts and that is close to its peers' (MedianTime). The rules use the states and
@@ -98,7 +98,7 @@ internal sealed class Elector
     /// <summary>True if commands may run here now. After a pause, the followers may have moved on.</summary>
     public bool IsLeading => View.IsActive && _context.Stage.IsServing && !HasPaused && HasTerm;
 
-    /// <summary>True if this replica has caught up and a majority follows its claim, so that it should get a term.</summary>
+    /// <summary>True once this replica has caught up, and a majority follows its claim.</summary>
     public bool WantsTerm => IsClaiming && _readyClaim == View.Claim;
 
     /// <summary>The peer that this replica follows; null if it leads or waits for a leader.</summary>

@@ -33,7 +33,7 @@ internal sealed class Takeover(ReplicaContext context, Peers peers, Causality ca
     /// <summary>A peer's own last mutation when it first followed the claim; null if it has not followed.</summary>
     public long? LastOf(IncarnationId peer) => _targets.GetValueOrDefault(peer)?.Applied[peer].Number;
 
-    /// <summary>Whether a term's leader has stepped down for this claim, and all that it wrote before is here.</summary>
+    /// <summary>Whether a term's leader has stepped down for this claim, and all its writes are here.</summary>
     public bool HasAllOf(TermRecord record)
     {
         if (_targets.GetValueOrDefault(record.Leader) is not { } status)

@@ -1,8 +1,8 @@
 namespace KvStore.Core.Replication.Lifecycle;
 
 /// <summary>
-/// Decides what becomes of this replica's writes beyond a recorded boundary: it drops them, or lifts the boundary. The
-/// head of Boundaries.cs has the protocol.
+/// Decides what becomes of this replica's writes beyond a recorded boundary: it drops them, or at protocol 20 may lift
+/// the boundary. The head of Boundaries.cs has the protocol.
 /// </summary>
 /// <remarks>Invariant: a replica does not go on serving writes beyond a boundary that it knows.</remarks>
 internal sealed class Deposition(
@@ -23,6 +23,10 @@ internal sealed class Deposition(
     }
 
     private Boundaries Boundaries => stream.Origins.Boundaries;
+
+    // A successor will end this leader's stream, and must not drop the writes at level one that follow.
+    private bool IsStreamOrphaned =>
+        context.Term?.Leader == context.Identity.Incarnation && context.NeedsMajority && peers.Health.HasLostMajority;
 
     /// <summary>Takes the boundaries of the peers' last statuses, and acts on them.</summary>
     public void Review()
@@ -46,8 +50,7 @@ internal sealed class Deposition(
             if (boundary.Phase == BoundaryPhase.Recorded && context.Stage.Truncation is null)
                 Heed(boundary);
         }
-        // A successor will end this stream, and must not drop the writes at level one that follow.
-        if (context.Term?.Leader == context.Identity.Incarnation && context.NeedsMajority && peers.Health.HasLostMajority)
+        if (IsStreamOrphaned)
             rebuild.BeginIncarnation();
     }
 

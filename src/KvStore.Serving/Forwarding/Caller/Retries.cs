@@ -27,7 +27,7 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
     /// <summary>A stopping node waits only this long for either, because it closes its connections soon.</summary>
     private const long MaxMsWhenStopping = 1_000;
 
-    /// <summary>Commands wait this long for a majority that a restart may bring. Later ones are refused at once.</summary>
+    /// <summary>Commands wait this long for a majority to return. Later ones are refused at once.</summary>
     private const long MajorityGraceMs = 500;
 
     /// <summary>A command is sent again at once this often, and then with each tick.</summary>

@@ -10,7 +10,8 @@ namespace KvStore.Core.Replication.Consensus;
 // 2. Record. The term's first entry of consensus says where the previous leader's stream ends (TermRecord). The leader
 //    runs no command until a majority has synced that entry, and all that the leader has.
 // 3. Commit. A reply leaves when a majority has logged the stream as far as the reply's node had applied it. A voter
-//    votes only in the term that it has promised last (Ballot). No timeout releases a reply.
+//    votes only in the term that it has promised last, on disk (Ballot).
+//    No timeout releases a reply.
 // 4. Truncation. A replica drops what it has beyond a boundary (Deposition).
 //
 // So an acknowledged write survives. A majority logged it before any of them promised a later term. Every later
@@ -18,6 +19,8 @@ namespace KvStore.Core.Replication.Consensus;
 //
 // The node of the client counts the majority. A leader logs a write before it sends it, so a follower that has the
 // write knows of two copies. With three voters it therefore sends no message. With more, it asks the leader.
+//
+// tests/model/terms.pml checks these rules.
 
 /// <summary>A place in a leader's stream.</summary>
 /// <param name="Origin">The leader.</param>

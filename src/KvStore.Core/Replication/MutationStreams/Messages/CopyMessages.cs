@@ -36,7 +36,7 @@ public sealed record CommitQuestion(IncarnationId Replica, VersionStamp Term, lo
 
 /// <summary>
 /// From the leader: the stream of <paramref name="Term"/> is committed up to <paramref name="Number"/>. From a voter:
-/// it has logged that much, and has promised no later term. That vote counts only under its <paramref name="Registry"/>.
+/// it has logged that much, and has promised no later term. That counts only under its <paramref name="Registry"/>.
 /// </summary>
 public sealed record CommitAnswer(IncarnationId Replica, VersionStamp Term, long Number, ulong Registry)
     : CopyMessage(Replica)
