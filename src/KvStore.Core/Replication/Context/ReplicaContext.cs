@@ -116,8 +116,9 @@ internal sealed class ReplicaContext
     /// <summary>The term in which this replica may run commands, if any. Written by <see cref="Proposer"/>.</summary>
     public VersionStamp EstablishedTerm { get; set; }
 
-    /// <summary>True from protocol 21 on. A record may arrive before this replica has synced that version.</summary>
-    public bool UsesTerms => Term is not null || ActiveProtocol >= ProtocolVersion.Terms;
+    /// <summary>True from protocol 21 on, even before that is synced: a founder serves at once.</summary>
+    public bool UsesTerms =>
+        Term is not null || StoredProtocol.Written.ActiveIn(StoredProtocol.Cluster) >= ProtocolVersion.Terms;
 
     /// <summary>True if a leader needs a term. The only replica does without, and so reads on a full disk.</summary>
     public bool NeedsMajority => UsesTerms && !(_hasOnlyOneReplica && LeastVoters <= 1);
