@@ -6,7 +6,10 @@ internal static class TermsPlan
     /// <summary>Clients at the default level then get the faults and the checks of level linearizable.</summary>
     public static RunPlan Of(RunPlan plan)
     {
-        plan = plan with { HasTerms = true, Replica = plan.Replica with { LeastVoters = plan.GroupSize } };
+        // A founder that is ready alone refuses commands, which a calm run must not see.
+        var waits = plan.Replica.WaitsForMajority || plan.IsCalm;
+        var replica = plan.Replica with { LeastVoters = plan.GroupSize, WaitsForMajority = waits };
+        plan = plan with { HasTerms = true, Replica = replica };
         if (!plan.AcknowledgesByMajority || plan.IsCalm || plan.HasOnlySingleLosses)
             return plan;
         var changes = LeaderPlan.HasFailoversOnly(plan) ? [] : ConsensusPlan.ChangesOfVoters(plan);

@@ -41,6 +41,21 @@ public sealed class MajorityTests
     }
 
     [Fact]
+    public void A_leader_that_has_given_up_its_term_is_still_only_one_copy()
+    {
+        using var stage = new MajorityStage();
+
+        stage.CutOff(stage.Leader);
+        var replies = stage.Nodes.Send(stage.Leader, "INCR n");
+        stage.Nodes.Run(seconds: 0.1);
+        // It then cannot register its next incarnation, which would replace the leader's.
+        stage.Leader.Disk!.Stall(TimeSpan.FromSeconds(3));
+        stage.Nodes.Run(seconds: 6);
+
+        replies.Single().ShouldStartWith("TIMEOUT");
+    }
+
+    [Fact]
     public void A_leader_that_hears_no_majority_stops_answering_reads()
     {
         using var stage = new MajorityStage();

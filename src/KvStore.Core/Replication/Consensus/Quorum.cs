@@ -66,6 +66,9 @@ public sealed class Quorum
     /// <summary>The same, unless commands then run at level one.</summary>
     public string? Refusal => _context.Settings.ServesWithoutMajority ? null : MissingMajority;
 
+    /// <summary>True while a new database has had no term, and peers are there that may still be loading.</summary>
+    public bool AwaitsFirstVoters => _missing.IsForming;
+
     /// <summary>Says when a reply at the default level may leave.</summary>
     public Commits Commits { get; }
 

@@ -143,8 +143,7 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
 
     private string? MissingMajority(string group, long missingMs)
     {
-        // The voters of a new database may still be loading.
-        var waitMs = replica.Status.Term is null ? PatienceMs(group, Target.Leader) : MajorityGraceMs;
+        var waitMs = replica.Quorum.AwaitsFirstVoters ? PatienceMs(group, Target.Leader) : MajorityGraceMs;
         return group == _groups.Name && missingMs >= waitMs ? replica.Quorum.Refusal : null;
     }
 

@@ -18,6 +18,9 @@ namespace KvStore.Core.Replication.Messages;
 /// <param name="Term">The term, which names its leader.</param>
 public sealed record TermRecord(ulong Generation, long Number, VersionStamp Term)
 {
+    /// <summary>A record keeps so many of the newest boundaries even if their origins are closed.</summary>
+    internal const int NewestBoundaries = 16;
+
     private const int FixedBytes = 72;
     private const int BoundaryBytes = 40;
 
@@ -113,6 +116,11 @@ public sealed record TermRecord(ulong Generation, long Number, VersionStamp Term
         Write(to);
         return to.ToArray();
     }
+
+    /// <summary>Whether it still has every boundary that was set after an earlier record.</summary>
+    internal bool HasBoundariesSince(TermRecord earlier) =>
+        Generation == earlier.Generation
+        && (Boundaries.Count < NewestBoundaries || Boundaries[NewestBoundaries - 1].Round <= earlier.Number);
 
     // A term moves the clock of the replica that promises it.
     private static VersionStamp ReadTerm(ref ByteReader from) =>

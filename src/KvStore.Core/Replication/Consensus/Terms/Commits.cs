@@ -23,10 +23,10 @@ namespace KvStore.Core.Replication.Consensus;
 // tests/model/terms.pml checks these rules.
 
 /// <summary>A place in a leader's stream.</summary>
-/// <param name="Origin">The leader.</param>
-/// <param name="Number">The number of one of its mutations.</param>
+/// <param name="Term">The term; null where no reply waits for a majority.</param>
+/// <param name="Number">The number of one of its leader's mutations.</param>
 [StructLayout(LayoutKind.Auto)]
-public readonly record struct StreamMark(IncarnationId Origin, long Number);
+public readonly record struct StreamMark(TermRecord? Term, long Number);
 
 /// <summary>What has become of the writes up to a <see cref="StreamMark"/>.</summary>
 public enum CommitStanding
@@ -37,7 +37,7 @@ public enum CommitStanding
     /// <summary>Every later leader has them.</summary>
     Committed,
 
-    /// <summary>Some are beyond a boundary.</summary>
+    /// <summary>Some are beyond a boundary, or may be.</summary>
     Dropped,
 }
 
@@ -53,6 +53,9 @@ public sealed class Commits
     // How far each other voter has voted, in this term and under this registry.
     private readonly Dictionary<ReplicaId, long> _votes = [];
     private TermRecord? _record;
+
+    // The voter whose process leads that term; null once it has restarted.
+    private RegisteredReplica? _leader;
     private ulong _registry;
     private long _committed;
     private bool _isQuestionDue;
@@ -98,18 +101,20 @@ public sealed class Commits
             return default;
         var last = _origins.AppliedOf(record.Leader);
         _isQuestionDue |= last > Math.Max(_asked.Number, _committed);
-        return new(record.Leader, last);
+        return new(record, last);
     }
 
     /// <summary>Tells whether the replies that wait for a mark may leave.</summary>
     public CommitStanding StandingOf(StreamMark mark)
     {
-        if (_origins.Boundaries.Of(mark.Origin) is { Phase: BoundaryPhase.Recorded } boundary)
-            return mark.Number <= boundary.End.Number ? CommitStanding.Committed : CommitStanding.Dropped;
-        // A later record without a boundary has adopted the whole stream.
-        if (Follow() is not { } record || record.Leader != mark.Origin)
+        if (mark.Term is not { } term)
             return CommitStanding.Committed;
-        return mark.Number <= Count(record) ? CommitStanding.Committed : CommitStanding.Open;
+        if (_origins.Boundaries.Of(term.Leader) is { Phase: BoundaryPhase.Recorded } boundary)
+            return mark.Number <= boundary.End.Number ? CommitStanding.Committed : CommitStanding.Dropped;
+        if (Follow() is { } record && record.Leader == term.Leader)
+            return mark.Number <= Count(record) ? CommitStanding.Committed : CommitStanding.Open;
+        // A later term that has set no boundary has adopted the whole stream.
+        return _context.Term?.HasBoundariesSince(term) == true ? CommitStanding.Committed : CommitStanding.Dropped;
     }
 
     /// <summary>Asks all voters, from the next flush on and until one of them answers quickly.</summary>
@@ -175,6 +180,7 @@ public sealed class Commits
         {
             _registry = _peers.Registry.Hash;
             _votes.Clear();
+            _leader = _record is null ? null : _electorate.Find(_record.Leader);
         }
         if (!ReferenceEquals(_record, _context.Term))
             Begin(_context.Term);
@@ -186,6 +192,7 @@ public sealed class Commits
         _isQuestionDue |= _open is not null;
         (_record, _asked, _open, Quickest) = (record, default, null, IncarnationId.None);
         (_committed, CommittedClock) = (record?.Start.Number ?? 0, record?.Start.Clock ?? 0);
+        _leader = record is null ? null : _electorate.Find(record.Leader);
         _votes.Clear();
     }
 
@@ -213,8 +220,9 @@ public sealed class Commits
     // The votes that a write needs which is applied here, beside this replica's and its leader's.
     private int MissingVotes(TermRecord record)
     {
-        var hasLeader = record.Leader != Self && record.LeaderVote != ReplicaId.None
-            && _peers.Registry.IsCurrent(record.Leader);
+        // A deposed leader takes a new incarnation, and is still the same voter.
+        var hasLeader = _leader is { } leader && leader.VoterId == record.LeaderVote
+            && leader.ReplicaId != _context.Identity.ReplicaId;
         return record.Voters.Majority - (hasLeader ? 1 : 0) - (_ballot.VotesIn(record) ? 1 : 0);
     }
 

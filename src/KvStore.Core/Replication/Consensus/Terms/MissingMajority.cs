@@ -14,6 +14,10 @@ internal sealed class MissingMajority(ReplicaContext context, Peers peers, Elect
         }
     }
 
+    /// <inheritdoc cref="Quorum.AwaitsFirstVoters"/>
+    public bool IsForming =>
+        context.Term is null && peers.Health.All.Any(static node => node is { IsInGroup: true, WasInContact: true });
+
     private bool HasLeader =>
         leadership.IsLeading || (leadership.Followed is { } leader && peers.Find(leader)!.Leader.IsActive);
 

@@ -6,9 +6,6 @@ namespace KvStore.Core.Replication.Consensus;
 internal sealed class Takeovers(
     ReplicaContext context, Peers peers, Origins origins, Electorate electorate, Leadership leadership)
 {
-    /// <summary>A forgotten replica may still have writes of so many closed origins.</summary>
-    private const int ClosedBoundariesKept = 16;
-
     /// <summary>Only a replica that is away keeps an origin open. A status has 10 KB of these at most.</summary>
     private const int MaxBoundaries = 256;
 
@@ -62,8 +59,9 @@ internal sealed class Takeovers(
         return [new(lost, number, BoundaryPhase.Recorded, new(progress.Applied, progress.Clock), context.NowMs)];
     }
 
-    private IEnumerable<Boundary> KeptBoundaries() =>
-        origins.Boundaries.Decided.Where((boundary, age) => age < ClosedBoundariesKept || !IsClosed(boundary.Origin));
+    // A forgotten replica may still have writes of a closed origin.
+    private IEnumerable<Boundary> KeptBoundaries() => origins.Boundaries.Decided.Where(
+        (boundary, age) => age < TermRecord.NewestBoundaries || !IsClosed(boundary.Origin));
 
     private bool IsClosed(IncarnationId origin) =>
         origins.Find(origin) is { IsClosed: true } || context.Watermark.Collected[origin].IsClosed;
