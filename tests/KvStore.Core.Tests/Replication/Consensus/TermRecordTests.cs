@@ -2,7 +2,7 @@ using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Core.Tests.Replication.Consensus;
 
-/// <summary>A record without a boundary for a leader vouches for its stream only if it has dropped none since.</summary>
+/// <summary>A record vouches for a stream without a boundary only if it has dropped no boundary since.</summary>
 public sealed class TermRecordTests
 {
     [Theory]
