@@ -13,10 +13,6 @@ x-node: &node
   environment:
     KV__CLUSTER__SECRET_FILE: /run/secrets/cluster
     KV__CLIENTS__PASSWORD_FILE: /run/secrets/clients
-    KV__CONSISTENCY__VOTERS: 3
-    KV__CLUSTER__WAIT_FOR_MAJORITY: "on"
-    # The first start needs all three nodes.
-    KV__CLUSTER__WAIT_FOR_SEEDS: "on"
     # The names by which Prometheus asks for metrics (ops/prometheus.yml).
     KV__WEB__HOSTS__0: n1
     KV__WEB__HOSTS__1: n2
@@ -37,6 +33,7 @@ x-node: &node
     timeout: 3s
     start_period: 60s
 
+# The first start needs all three nodes.
 services:
   n1:
     <<: *node

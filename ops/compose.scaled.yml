@@ -12,6 +12,7 @@ services:
     command: !reset []
     deploy: {replicas: 3}
     environment:
+      KV__CONSISTENCY__VOTERS: 3
       KV__DISCOVERY__NAME: node
       KV__DISCOVERY__FOUNDERS: ${FOUNDERS:-0}
     ports: !override ["127.0.0.1::6100", "127.0.0.1::8080"]

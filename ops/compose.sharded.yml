@@ -4,12 +4,14 @@
 # The new nodes are at 127.0.0.1:6103 to 6105, with pages at 8083 to 8085. This file needs Compose 2.24.4 or later.
 x-first: &first
   environment:
+    KV__CONSISTENCY__VOTERS: 3
     KV__REBALANCE__AUTO: "on"
 
 x-second: &second
   extends: {file: docker-compose.yml, service: n1}
   environment:
     KV__GROUP: g2
+    KV__CONSISTENCY__VOTERS: 3
     KV__REBALANCE__AUTO: "on"
     KV__WEB__HOSTS__0: n4
     KV__WEB__HOSTS__1: n5

@@ -41,8 +41,9 @@ public sealed class KvNodeOptions
     public int? Voters { get; set; }
 
     /// <summary>
-    /// True keeps a node that starts in isolation from serving until it sees a majority of voters. Set it wherever a
-    /// supervisor starts nodes. The default is true only with discovery.
+    /// True keeps a node that starts in isolation from serving until it sees a majority of voters. The default is
+    /// true with several <see cref="Seeds"/> or with discovery, and a new database then also waits for all seeds.
+    /// False lets the first seed serve alone, which can lose acknowledged writes.
     /// </summary>
     public bool? WaitForMajority { get; set; }
 

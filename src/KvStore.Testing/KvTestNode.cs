@@ -9,8 +9,10 @@ namespace KvStore.Testing;
 public sealed class KvTestNode
 {
     // Only membership is quicker than in production. Elections and consensus keep their timeouts.
+    // Nodes in memory come back empty, and a restart waits only for a majority of them, not for all seeds.
     private const string Defaults = """
         kv.clock.step-delay = 0s
+        kv.cluster.wait-for-seeds = off
         akka.remote.flush-wait-on-shutdown = 100ms
         akka.cluster {
           periodic-tasks-initial-delay = 20ms, leader-actions-interval = 50ms, gossip-interval = 50ms

@@ -37,6 +37,17 @@ public sealed class LocalGroupsTests : IDisposable
             .Message.ShouldContain("belongs to group g2, but this command would put it into g1");
     }
 
+    [Theory]
+    [InlineData(2, true)]
+    [InlineData(3, false)]
+    public void Too_few_nodes_for_a_majority_of_the_replication_factor_do_not_wait_for_one(int nodes, bool isOff)
+    {
+        var settings = new NodeSettings { Replica = new() { Group = new() { ReplicationFactor = 5 } } };
+
+        new LocalGroups(Arguments(nodes, 1), settings).Defaults
+            .Contains("kv.cluster.wait-for-majority=off", StringComparer.Ordinal).ShouldBe(isOff);
+    }
+
     private static LocalArguments Arguments(int nodes, int groups) =>
         new(nodes, 0, 0, [], Verbose: false) { Groups = groups };
 

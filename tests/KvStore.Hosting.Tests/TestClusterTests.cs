@@ -90,6 +90,20 @@ public sealed class TestClusterTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    public async Task Two_of_three_nodes_in_memory_start_again_without_the_third()
+    {
+        await using var cluster = await KvTestCluster.StartAsync(3, static node => node.InMemory = true);
+        foreach (var node in cluster.Nodes)
+            await cluster.StopAsync(node);
+
+        await cluster.RestartAsync(cluster[0]);
+        await cluster.RestartAsync(cluster[1]);
+
+        (await cluster[1].Client.IncrementAsync("n")).ShouldBe(1);
+    }
+
+    [Fact]
     public async Task A_cache_reads_absolute_times_on_the_clusters_clock()
     {
         await using var cluster = await KvTestCluster.StartAsync(1);

@@ -95,8 +95,7 @@ internal static class LocalCluster
         IReadOnlyList<string> seeds = portsAreFixed
             ? [.. Enumerable.Range(arguments.RemotingPort, arguments.Nodes).Select(static port => $"127.0.0.1:{port}")]
             : [];
-        // One that is started again while it hears none of the others is no majority.
-        IReadOnlyList<string> common = [$"kv.consistency.voters={groups.Size}", .. arguments.Set];
+        IReadOnlyList<string> common = [.. groups.Defaults, .. arguments.Set];
         for (var i = 0; i < arguments.Nodes; i++)
         {
             var name = $"n{i + 1}";

@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.Messages;
 using KvStore.Hosting.Configuration;
 using KvStore.Node;
 using KvStore.Node.Disk;
@@ -17,6 +18,19 @@ internal sealed class LocalGroups(LocalArguments arguments, NodeSettings setting
     public int Size => ArePlaced
         ? Math.Min(settings.Replica.Group.ReplicationFactor, arguments.Nodes)
         : arguments.Nodes / arguments.Groups;
+
+    /// <summary>The settings of every node, which the user's own override.</summary>
+    public IEnumerable<string> Defaults
+    {
+        get
+        {
+            // One that is started again while it hears none of the others is no majority.
+            yield return $"kv.consistency.voters={Size}";
+            // The first group would wait for spares that never come.
+            if (ArePlaced && !new Voters(settings.Replica.Group.ReplicationFactor).IsMajority(arguments.Nodes))
+                yield return "kv.cluster.wait-for-majority=off";
+        }
+    }
 
     /// <summary>The nodes that are left over when all groups are full.</summary>
     public int Spares => arguments.Nodes % Size;

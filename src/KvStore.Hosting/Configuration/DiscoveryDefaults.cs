@@ -24,7 +24,6 @@ internal static class DiscoveryDefaults
             return HoconObject.Empty;
         if (ActorEngine.Transport(chosen) != TransportFeatures.Own)
             throw Needs(chosen, $"{TransportFeatures.Setting} = kvstore");
-        var defaults = "kv.cluster.wait-for-majority = on\n";
         var path = chosen.GetString(PublicHostname, null) is { Length: > 0 } ? PublicHostname : Hostname;
         var host = chosen.GetString(path, "127.0.0.1");
         if (!IPAddress.TryParse(host, out var bound))
@@ -39,9 +38,9 @@ internal static class DiscoveryDefaults
                 ip => ip.AddressFamily == bound.AddressFamily && !IPAddress.IsLoopback(ip) && !ip.IsIPv6LinkLocal)];
             if (own.Length != 1 || chosen.Find(PublicHostname) is not null)
                 throw Needs(chosen, $"{PublicHostname}: choose from [{string.Join<IPAddress>(", ", own)}]");
-            defaults += $"{PublicHostname} = \"{own[0]}\"";
+            return HoconDocument.Parse($"{PublicHostname} = \"{own[0]}\"", "engine.discovery");
         }
-        return HoconDocument.Parse(defaults, "engine.discovery");
+        return HoconObject.Empty;
     }
 
     private static IPAddress[] ListAddresses(HoconObject chosen, IEnumerable<IPAddress>? machine)

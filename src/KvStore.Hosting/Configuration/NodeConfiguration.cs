@@ -106,13 +106,13 @@ internal static class NodeConfiguration
             "kv.data-folder", "kv.backup.folder", "kv.archive.folder",
             "kv.log.fsync",
             "kv.consistency.level", "kv.consistency.read", "kv.consistency.write", "kv.consistency.local",
-            "kv.consistency.wait-for-copy",
+            "kv.consistency.wait-for-copy", "kv.cluster.wait-for-majority", "kv.cluster.wait-for-seeds",
             "akka.remote.dot-netty.tcp.hostname",
             "akka.loglevel",
         ];
         string[] switches =
         [
-            "kv.cluster.start-alone", "kv.cluster.wait-for-majority", "kv.cluster.wait-for-seeds",
+            "kv.cluster.start-alone",
             "kv.consistency.votes", "kv.durability", "kv.rebalance.auto", "kv.replication.merge-on-return",
             "kv.consistency.leader-follows-clients",
             "kv.log.accept-damage", "kv.backup.users", "kv.backup.settings",

@@ -1,7 +1,6 @@
 using KvStore.Core.Replication.Messages;
 using KvStore.Node;
 using KvStore.Node.Disk;
-using KvStore.Node.Forming;
 using KvStore.Node.Replication;
 
 namespace KvStore.Hosting.Configuration;

@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Sharding;
 using KvStore.Node.Replication;
 using KvStore.Node.Shards;
@@ -36,9 +37,23 @@ internal sealed class SpareService(
         else if (elapsedMs >= PatienceMs && !_hasReported)
         {
             _hasReported = true;
-            log.Info(
-                "this node is a spare: it waits for a group with fewer than {0} nodes, or for {0} spares to form one",
-                factor);
+            Report(spares: live.Count, hasGroup: members.Values.Any(static g => g != SlotMap.SpareGroup));
         }
+    }
+
+    private void Report(int spares, bool hasGroup)
+    {
+        if (waitsForMajority && !hasGroup && !new Voters(factor).IsMajority(spares))
+        {
+            log.Warning(
+                "this node is a spare: a new cluster needs a majority of {0} nodes, and it sees {1}. Start the others, "
+                    + "or restart the waiting nodes with kv.cluster.wait-for-majority = off",
+                factor,
+                spares);
+            return;
+        }
+        log.Info(
+            "this node is a spare: it waits for a group with fewer than {0} nodes, or for {0} spares to form one",
+            factor);
     }
 }

@@ -10,7 +10,11 @@ namespace KvStore.Node.Observation;
 public static class Concerns
 {
     internal const string WithoutSeeds =
-        "to found a new database without them, restart the waiting nodes with kv.cluster.wait-for-seeds = off";
+        "to found a new database without them, restart the waiting nodes with kv.cluster.wait-for-seeds = off, "
+        + "or with kv.cluster.wait-for-majority = off if they are no majority";
+
+    internal const string WithoutMajority =
+        "if they are lost, restart this one with kv.cluster.wait-for-majority = off";
 
     internal const string WithoutTheRest =
         "if they are lost, run kv keep on this node to serve that part, and restore the other keys from a backup";
@@ -94,6 +98,8 @@ public static class Concerns
             yield return new("ready", $"this node is not serving yet: {awaited}", status switch
             {
                 { AwaitsSeeds: true } => $"start all seeds, or check the network; {WithoutSeeds}",
+                { AwaitsVoters: true } =>
+                    $"start the other nodes, or check the seeds and the network; {WithoutMajority}",
                 { AwaitsConsent: true } => $"start the other nodes, or check the network; {WithoutTheRest}",
                 _ => "start the other nodes, or check the seeds and the network",
             });

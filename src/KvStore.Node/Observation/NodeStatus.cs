@@ -132,6 +132,9 @@ public sealed record NodeStatus
     /// <summary>Whether <see cref="AwaitedMajority"/> is due to <c>kv.cluster.wait-for-seeds</c> instead.</summary>
     internal bool AwaitsSeeds { get; init; }
 
+    /// <summary>Whether it is due to absent voters, and to nothing else that it knows of.</summary>
+    internal bool AwaitsVoters { get; init; }
+
     /// <summary>Whether it is due to an interrupted load instead, whose part an operator may accept.</summary>
     internal bool AwaitsConsent { get; init; }
 

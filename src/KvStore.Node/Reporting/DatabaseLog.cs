@@ -92,7 +92,7 @@ internal sealed class DatabaseLog(ILoggingAdapter log, Replica replica)
             "if they are lost, restart this one with kv.replication.merge-on-return = off",
         { Administration.AwaitsSeeds: true } => Concerns.WithoutSeeds,
         { Administration.AwaitsConsent: true } => Concerns.WithoutTheRest,
-        _ => "if they are lost, restart this one with kv.cluster.wait-for-majority = off",
+        _ => Concerns.WithoutMajority,
     };
 
     private void ObserveForks()

@@ -68,6 +68,7 @@ internal sealed class StatusReporter(
             AwaitedMajority = replica.Administration.AwaitedMajority,
             Shortage = replica.Status.Shortage,
             AwaitsSeeds = replica.Administration.AwaitsSeeds,
+            AwaitsVoters = replica.Administration.AwaitsVoters,
             AwaitsConsent = replica.Administration.AwaitsConsent,
             JoinObstacle = healing.JoinObstacle,
             AwaitsVote = replica.Quorum.AwaitsVote,

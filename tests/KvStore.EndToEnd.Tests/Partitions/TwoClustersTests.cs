@@ -6,6 +6,8 @@ namespace KvStore.EndToEnd.Tests.Partitions;
 [Trait("Category", "Slow")]
 public sealed class TwoClustersTests
 {
+    private const string StartAlone = "kv.cluster.wait-for-majority=off";
+
     [NetworkFact]
     public Task They_become_one_by_themselves_and_keep_the_writes_of_both() => RunAsync(isTold: false);
 
@@ -30,7 +32,7 @@ public sealed class TwoClustersTests
     public async Task A_first_seed_that_waits_for_a_majority_serves_no_stale_data_and_finds_its_cluster()
     {
         await using var cluster = new RoutedCluster();
-        await cluster.StartAsync("3s", "--set", "kv.consistency.voters=3", "--set", "kv.cluster.wait-for-majority=on");
+        await cluster.StartAsync(stableAfter: "3s");
         (await cluster.Nodes[0].AskAsync("SET k old")).ShouldBe("OK");
         await cluster.UntilIdenticalAsync(keys: 1);
         cluster.Network.Cut(1);
@@ -49,7 +51,7 @@ public sealed class TwoClustersTests
     public async Task A_side_that_the_voters_forgot_returns_by_itself_and_sets_its_writes_aside()
     {
         await using var cluster = new RoutedCluster();
-        await cluster.StartAsync("3s", "--set", "kv.replication.forget-after=5s");
+        await cluster.StartAsync("3s", "--set", StartAlone, "--set", "kv.replication.forget-after=5s");
         cluster.Network.Cut(1);
         var alone = await cluster.RestartAsync(cluster.Nodes[0]);
         (await alone.AskAsync("FLUSHALL\nSET k v")).ShouldBe("OK\nOK");
@@ -67,7 +69,7 @@ public sealed class TwoClustersTests
     {
         await using var cluster = new RoutedCluster();
         // Without a disk the restarted node is a stranger, which only an operator merges.
-        await cluster.StartAsync("3s", isTold ? ["--set", "kv.durability=off"] : []);
+        await cluster.StartAsync("3s", "--set", StartAlone, "--set", $"kv.durability={(isTold ? "off" : "on")}");
         cluster.Network.Cut(1);
         var (alone, majority) = (await cluster.RestartAsync(cluster.Nodes[0]), cluster.Nodes[1]);
         await alone.UntilInfoAsync("kvstore_members:1");

@@ -98,9 +98,13 @@ public sealed class HostConfigurationTests : IDisposable
         config.GetInt("akka.remote.dot-netty.tcp.port").ShouldBe(port - 6100 + 4053);
         config.GetStringList("akka.cluster.seed-nodes").Count.ShouldBe(3);
         settings.Durability!.Folder.ShouldBe($"./data/{name}");
-        settings.Replica.LeastVoters.ShouldBe(3);
+        settings.Replica.SeededVoters.ShouldBe(3);
+        settings.Replica.WaitsForMajority.ShouldBeTrue();
         settings.Replica.WaitsForSeeds.ShouldBeTrue();
-        var replica = settings.Replica with { Name = "node", LeastVoters = 1, SeededVoters = 1, WaitsForSeeds = false };
+        var replica = settings.Replica with
+        {
+            Name = "node", SeededVoters = 1, WaitsForMajority = false, WaitsForSeeds = false,
+        };
         (settings with { Gateway = null, Durability = settings.Durability with { Folder = "./data/node" }, Replica = replica })
             .ShouldBe(new NodeSettings { Gateway = null }, "kvstore.conf shows the defaults");
     }

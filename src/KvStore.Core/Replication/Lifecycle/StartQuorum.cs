@@ -9,6 +9,9 @@ internal sealed class StartQuorum(ReplicaContext context, Peers peers, Groups gr
 {
     public const string NoCompleteCopy = "no node with a complete copy serves, and kv.discovery.founders is 0";
 
+    /// <summary>The end of the obstacle that a minority reports.</summary>
+    public const string MajoritySetting = "(kv.cluster.wait-for-majority)";
+
     /// <summary>A majority waits two status intervals for silent members, and again for each better replica.</summary>
     private const int TurnIntervals = 2;
 
@@ -80,7 +83,7 @@ internal sealed class StartQuorum(ReplicaContext context, Peers peers, Groups gr
         var voters = Math.Max(context.LeastVoters, votes.Count(static node => node.Contains(true)));
         var present = CountPresent([context.Identity.Name, .. others.Select(static p => p.Name)], votes, voters);
         if (!new Voters(voters).IsMajority(present))
-            return $"it is waiting for a majority of {voters} voters and sees {present} (kv.cluster.wait-for-majority)";
+            return $"it is waiting for a majority of {voters} voters and sees {present} {MajoritySetting}";
         // Incomplete contents show that a database exists, and an absent node may have a complete copy of it.
         if (present >= voters || !HaveOnlyIncompleteData(others, entries))
             return null;

@@ -47,6 +47,10 @@ public sealed class Administration
     /// <summary>Whether the reason is <see cref="ReplicaSettings.WaitsForSeeds"/>.</summary>
     public bool AwaitsSeeds => AwaitedMajority is { } reason && reason == _context.Founding.SeedObstacle;
 
+    /// <summary>Whether the reason is that it sees only a minority of the voters.</summary>
+    public bool AwaitsVoters =>
+        AwaitedMajority?.EndsWith(StartQuorum.MajoritySetting, StringComparison.Ordinal) == true;
+
     /// <summary>Whether it waits for the voters that have forgotten it.</summary>
     public bool AwaitsReturn => AwaitedMajority is Bootstrap.MajorityOutOfReach;
 
