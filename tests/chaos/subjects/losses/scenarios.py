@@ -13,6 +13,7 @@ from .cluster import KEYS, RESULT_SECONDS, OperatedCluster, keys
 THREE = (1, 2, 3)
 THREE_VOTERS = "kv.consistency.voters=3"
 SAFE = (*LINEARIZABLE, THREE_VOTERS)
+WITHOUT_SEEDS = "kv.cluster.wait-for-seeds=off"
 FORGETFUL = (THREE_VOTERS, "kv.replication.forget-after=10s")
 # How long a scenario watches for something that must not happen: several rounds of statuses.
 WATCH_SECONDS = 8
@@ -50,21 +51,21 @@ def added_pair(cluster: OperatedCluster) -> None:
     cluster.form([3])
     cluster.write(3, "old")
     cluster.stop(3)
-    cluster.configure(THREE, *SAFE)
+    cluster.configure(THREE, *SAFE, WITHOUT_SEEDS)
     meet_written_pair(cluster)
 
 
 @scenario
 def emptied_pair(cluster: OperatedCluster) -> None:
     """Two nodes lose their disks, start first, and take a write. After kv keep, nothing else is needed."""
-    lose_two_disks(cluster)
+    lose_two_disks(cluster, WITHOUT_SEEDS)
     meet_written_pair(cluster)
 
 
 @scenario
 def waiting_pair(cluster: OperatedCluster) -> None:
-    """With kv.cluster.wait-for-seeds, that pair waits for the third node, and says so."""
-    lose_two_disks(cluster, "kv.cluster.wait-for-seeds=on")
+    """By default, that pair waits for the third node, and says so."""
+    lose_two_disks(cluster)
     logged = len(cluster.log(2))
     reason = f"waiting for {Network.address(3)}:4053"
     cluster.start(2)
@@ -87,8 +88,8 @@ def waiting_pair(cluster: OperatedCluster) -> None:
 
 @scenario
 def isolated_seed(cluster: OperatedCluster) -> None:
-    """The first seed starts empty and cut off. The only setting is the level linearizable."""
-    cluster.form(THREE, "kv.consistency.level=linearizable")
+    """The first seed starts empty and cut off, and may serve alone. Only its seeds keep it from committing."""
+    cluster.form(THREE, "kv.consistency.level=linearizable", "kv.cluster.wait-for-majority=off")
     cluster.write(1, "old", "all")
     cluster.kill(1)
     cluster.wipe(1)

@@ -154,7 +154,7 @@ def keep(site: Site) -> Procedure:
     for node in pair:
         shutil.rmtree(node.volume)
     for node in (*pair, kept):
-        node.configure(site.arguments.host, site.settings, [*pair, kept])
+        node.configure(site.arguments.host, (*site.settings, "kv.cluster.wait-for-seeds=off"), [*pair, kept])
     for node in pair:
         node.start()
     wait_until("the pair commits", lambda: pair[0].ask("CONSISTENCY linearizable", "SET other kept"))
