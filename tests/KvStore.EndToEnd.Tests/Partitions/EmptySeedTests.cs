@@ -3,7 +3,8 @@ using KvStore.EndToEnd.Tests.Processes;
 namespace KvStore.EndToEnd.Tests.Partitions;
 
 /// <summary>
-/// The first seed starts on an empty folder, and reaches no other seed. The default levels and voters are unchanged.
+/// The first seed starts on an empty folder, and reaches no other seed, but may serve alone. The default levels and
+/// voters are unchanged.
 /// </summary>
 [Trait("Category", "Slow")]
 public sealed class EmptySeedTests
@@ -17,13 +18,13 @@ public sealed class EmptySeedTests
     [Trait("Category", "Gate")]
     public async Task It_serves_but_does_not_grant_a_lock_that_is_held()
     {
-        await using (var first = await StartAsync(1))
-        await using (var second = await StartAsync(2))
+        await using (var first = await StartWithoutWaitingAsync(1))
+        await using (var second = await StartWithoutWaitingAsync(2))
         {
             await UntilLockedAsync(second);
         }
 
-        await using var alone = await StartAsync(1);
+        await using var alone = await StartWithoutWaitingAsync(1);
         await alone.WaitUntilWritableAsync();
 
         (await alone.TalkAsync(Lock)).ShouldContain(
@@ -35,12 +36,13 @@ public sealed class EmptySeedTests
     [Fact]
     public async Task The_remedy_lets_it_commit_alone()
     {
-        await using var alone = await StartAsync(1);
+        await using var alone = await StartWithoutWaitingAsync(1);
         await alone.WaitUntilWritableAsync();
         (await alone.TalkAsync(Lock)).ShouldContain("NOQUORUM");
         await alone.KillAsync();
 
-        await using var restarted = await StartAsync(1, alone.DataFolder, "--set", "kv.consistency.voters=1");
+        await using var restarted =
+            await StartWithoutWaitingAsync(1, alone.DataFolder, "--set", "kv.consistency.voters=1");
 
         await UntilLockedAsync(restarted);
     }
@@ -59,6 +61,9 @@ public sealed class EmptySeedTests
         async () => (await node.TalkAsync(Lock)).Split('\n') is ["OK", var token, ""]
             && (token == "(nil)" || token.All(char.IsAsciiDigit)),
         () => node.Output);
+
+    private Task<NodeUnderTest> StartWithoutWaitingAsync(int number, string? dataFolder = null, params string[] more) =>
+        StartAsync(number, dataFolder, ["--set", "kv.cluster.wait-for-majority=off", .. more]);
 
     private Task<NodeUnderTest> StartAsync(int number, string? dataFolder = null, params string[] more) =>
         NodeUnderTest.UntilListeningAsync(
