@@ -95,8 +95,8 @@ public sealed class ClusterCommandTests
 
         string[] seeds = [.. before.Nodes.Select(static n => n.Remoting)];
         var (n2, n3) = (before.Nodes[1], before.Nodes[2]);
-        await using var second =
-            await NodeUnderTest.StartAsync("n2", n2.GatewayPort, n2.Remoting, seeds, n2.DataFolder);
+        await using var second = await NodeUnderTest.StartAsync(
+            "n2", n2.GatewayPort, n2.Remoting, seeds, n2.DataFolder, "--set", "kv.cluster.wait-for-majority=off");
         var line = await second.WaitForLineAsync(static l => l.Contains("not in a cluster", StringComparison.Ordinal));
         line.ShouldMatch("it needs a majority of [23] voters");
 
