@@ -54,8 +54,10 @@ public sealed class SignalRTests(SharedCluster cluster)
             var builder = WebApplication.CreateSlimBuilder();
             builder.Logging.ClearProviders();
             builder.WebHost.UseUrls("http://127.0.0.1:0");
-            builder.Services.AddSignalR()
-                .AddStackExchangeRedis(options => options.Configuration = cluster.OptionsOf(node));
+            var backplane = cluster.OptionsOf(node);
+            // With RESP3, StackExchange.Redis 4.0 now and then never sends a group's acknowledgement, also to Redis.
+            backplane.Protocol = StackExchange.Redis.RedisProtocol.Resp2;
+            builder.Services.AddSignalR().AddStackExchangeRedis(options => options.Configuration = backplane);
             (_server, _node) = (builder.Build(), node);
             _server.MapHub<NewsHub>("/news");
         }
