@@ -101,11 +101,18 @@ internal sealed partial class FaultInjector
         cluster.Kill(lost);
         Damage.Wipe(lost);
         cluster.Start(cluster.Add(SlotMap.SpareGroup));
-        queue.After(fault.Duration + SimulatedCluster.HeartbeatPause + plan.StableAfter, () =>
-        {
-            if (!Period.IsOver && cluster.GroupOf(lost).Find(static m => m.IsRunning) is { } machine)
-                Operator.Forget(machine, lost.Name);
-        });
+        queue.After(fault.Duration + SimulatedCluster.HeartbeatPause + plan.StableAfter, () => ForgetLost(lost));
         return true;
+    }
+
+    // The voters would wait for an hour, so the operator waits for a node that can take the command.
+    private void ForgetLost(Machine lost)
+    {
+        if (Period.IsOver)
+            return;
+        if (cluster.GroupOf(lost).Find(static m => m.IsRunning) is { } machine)
+            Operator.Forget(machine, lost.Name);
+        else
+            queue.After(plan.StableAfter, () => ForgetLost(lost));
     }
 }

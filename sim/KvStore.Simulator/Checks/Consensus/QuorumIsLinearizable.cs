@@ -1,6 +1,5 @@
 using KvStore.Simulator.Clients;
 using KvStore.Simulator.Clients.Generators;
-using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Ledgers;
 using KvStore.Simulator.Runtime;
 
@@ -16,10 +15,6 @@ internal sealed class QuorumIsLinearizable(RunView view) : StrongInvariant(view)
     private const int RepeatedFlushes = 3;
 
     public override string Name => "a quorum is linearizable";
-
-    public override void OnRebuildBegun(Machine machine) => View.Of(machine.Group).Majority.OnRebuildBegun(machine);
-
-    public override void AtCheckpoint(Machine machine) => View.Of(machine.Group).Majority.Look();
 
     public override void AtEnd()
     {

@@ -1,4 +1,5 @@
 using KvStore.Simulator.Clients;
+using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Ledgers;
 
 namespace KvStore.Simulator.Checks.Consensus;
@@ -10,6 +11,10 @@ namespace KvStore.Simulator.Checks.Consensus;
 internal abstract class StrongInvariant(RunView view) : Invariant(view)
 {
     public override bool Applies => View.Plan.Workload.IsStrong;
+
+    public override void OnRebuildBegun(Machine machine) => View.Of(machine.Group).Majority.OnRebuildBegun(machine);
+
+    public override void AtCheckpoint(Machine machine) => View.Of(machine.Group).Majority.Look();
 
     /// <summary>The transactions and single commands at those levels whose first key has a prefix.</summary>
     protected IEnumerable<ClientOperation[]> TransactionsOn(string prefix) => View.History.Operations
