@@ -9,13 +9,20 @@ internal sealed partial class ReplicaCluster
     /// <summary>Hands a message to a replica, or to its owner.</summary>
     public Action<Replica, PeerMessage> Receives { get; set; } = static (replica, message) => replica.Receive(message);
 
+    /// <summary>The running process that has or had an id; null for none. A deposed leader takes a new id.</summary>
+    public Replica? ProcessOf(IncarnationId id) => _replicas.GetValueOrDefault(id)
+        ?? (_former.TryGetValue(id, out var replica) && _replicas.ContainsValue(replica) ? replica : null);
+
+    /// <summary>Loses all messages between some processes and the others, whatever ids they take.</summary>
+    public void Split(params Replica[] side) =>
+        Loses = (from, to, _) => side.Contains(ProcessOf(from)) != side.Contains(ProcessOf(to));
+
     public void Deliver(int index, bool keep = false)
     {
         var (_, to, message) = UnderWay[index];
         if (!keep)
             UnderWay.RemoveAt(index);
-        if (_replicas.TryGetValue(to, out var replica)
-            || (_former.TryGetValue(to, out replica) && _replicas.ContainsValue(replica)))
+        if (ProcessOf(to) is { } replica)
             Turn(replica, r => Receives(r, message));
     }
 

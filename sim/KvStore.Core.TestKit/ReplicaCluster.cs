@@ -239,6 +239,9 @@ internal sealed partial class ReplicaCluster : IDisposable
             replica.Persistence.SyncDone();
             replica.Persistence.SyncClaimed();
             disk.Synced = begun;
+            // A vote that counts now may have let a term take its next step.
+            if (replica.Persistence.HasUnwritten)
+                replica.Flush();
         }
         replica.Persistence.SyncStarting();
         disk.Syncing = disk.Items.Count + replica.Outbox.Items.Count;

@@ -5,18 +5,21 @@ namespace KvStore.Core.TestKit.Chaos;
 /// <content>What goes wrong.</content>
 internal sealed partial class ChaosRun
 {
+    private bool IsCut(IncarnationId from, IncarnationId to) =>
+        _cut.Contains((_cluster.ProcessOf(from), _cluster.ProcessOf(to)));
+
     private void Cut()
     {
         var (one, other) = (Any(static _ => true)!, Any(static _ => true)!);
         if (one == other)
             return;
-        _cut.Add((one.Incarnation, other.Incarnation));
+        _cut.Add((one, other));
         if (_random.Next(3) > 0)
-            _cut.Add((other.Incarnation, one.Incarnation));
+            _cut.Add((other, one));
         if (_random.Next(2) == 0)
         {
-            SetReachable(one.Incarnation, other.Incarnation, reachable: false);
-            SetReachable(other.Incarnation, one.Incarnation, reachable: false);
+            SetReachable(one, other, reachable: false);
+            SetReachable(other, one, reachable: false);
         }
     }
 
@@ -35,11 +38,11 @@ internal sealed partial class ChaosRun
             return;
         var lost = Any(static _ => true)!;
         _excluded.Add(lost);
-        _introductions.RemoveAll(i => i.At == lost.Incarnation || i.Member == lost.Member);
+        _introductions.RemoveAll(i => i.At == lost || i.Member == lost.Member);
         foreach (var other in _cluster.Replicas.Where(r => r != lost))
         {
-            _cut.Add((lost.Incarnation, other.Incarnation));
-            _cut.Add((other.Incarnation, lost.Incarnation));
+            _cut.Add((lost, other));
+            _cut.Add((other, lost));
             _cluster.Turn(other, r => r.MemberRemoved(lost.Member));
             _cluster.Turn(lost, r => r.MemberRemoved(other.Member));
         }
@@ -50,7 +53,7 @@ internal sealed partial class ChaosRun
     {
         foreach (var lost in _excluded)
         {
-            _cut.RemoveWhere(c => c.Item1 == lost.Incarnation || c.Item2 == lost.Incarnation);
+            _cut.RemoveWhere(c => c.Item1 == lost || c.Item2 == lost);
             lost.Rename(lost.Member + "1");
             _cluster.Turn(lost, static r => r.MemberUp(r.Member));
             foreach (var other in _cluster.Replicas)
@@ -95,22 +98,20 @@ internal sealed partial class ChaosRun
         while (--chunks > 0 && _cluster.IsSnapshotting(replica));
     }
 
-    private void SetReachable(IncarnationId at, IncarnationId member, bool reachable)
+    private void SetReachable(Replica at, Replica member, bool reachable)
     {
         if (reachable)
             _unreachable.Remove((at, member));
         else
             _unreachable.Add((at, member));
-        var here = _cluster.Replicas.FirstOrDefault(r => r.Incarnation == at);
-        var there = _cluster.Replicas.FirstOrDefault(r => r.Incarnation == member);
-        if (here is null || there is null)
+        if (!_cluster.Replicas.Contains(at) || !_cluster.Replicas.Contains(member))
             return;
-        _cluster.Turn(here, r =>
+        _cluster.Turn(at, r =>
         {
             if (reachable)
-                r.MemberUp(there.Member);
+                r.MemberUp(member.Member);
             else
-                r.MemberUnreachable(there.Member);
+                r.MemberUnreachable(member.Member);
         });
     }
 
@@ -170,9 +171,9 @@ internal sealed partial class ChaosRun
         foreach (var other in _cluster.Replicas.Where(r => r != joiner))
         {
             _cluster.Turn(joiner, r => r.MemberUp(other.Member));
-            _introductions.Add((other.Incarnation, joiner.Member));
+            _introductions.Add((other, joiner.Member));
         }
-        _introductions.Insert(_random.Next(_introductions.Count), (joiner.Incarnation, joiner.Member));
+        _introductions.Insert(_random.Next(_introductions.Count), (joiner, joiner.Member));
     }
 
     /// <summary>
@@ -204,8 +205,7 @@ internal sealed partial class ChaosRun
             return;
         var (at, member) = _introductions[0];
         _introductions.RemoveAt(0);
-        if (_cluster.Replicas.FirstOrDefault(r => r.Incarnation == at) is { } replica
-            && _cluster.Replicas.Any(r => r.Member == member))
-            _cluster.Turn(replica, r => r.MemberUp(member));
+        if (_cluster.Replicas.Contains(at) && _cluster.Replicas.Any(r => r.Member == member))
+            _cluster.Turn(at, r => r.MemberUp(member));
     }
 }

@@ -31,9 +31,9 @@ internal sealed partial class ChaosRun : IDisposable
     private readonly Dictionary<IncarnationId, List<Written>> _published = [];
     private readonly List<(IncarnationId Incarnation, string Name)> _crashed = [];
     private readonly List<string> _unremoved = [];
-    private readonly List<(IncarnationId At, string Member)> _introductions = [];
-    private readonly HashSet<(IncarnationId, IncarnationId)> _cut = [];
-    private readonly HashSet<(IncarnationId At, IncarnationId Member)> _unreachable = [];
+    private readonly List<(Replica At, string Member)> _introductions = [];
+    private readonly HashSet<(Replica?, Replica?)> _cut = [];
+    private readonly HashSet<(Replica At, Replica Member)> _unreachable = [];
 
     /// <summary>Draws a run.</summary>
     /// <param name="seed">The same seed is the same run.</param>
@@ -69,7 +69,7 @@ internal sealed partial class ChaosRun : IDisposable
         _cluster.SetsAside = _ => _random.Next(8) == 0;
         _cluster.Syncs = _ => _random.Next(4) == 0;
         _cluster.Lags = _ => _random.Next(4) > 0;
-        _cluster.Loses = (from, to, _) => from != to && (_cut.Contains((from, to)) || _random.NextDouble() < _loss);
+        _cluster.Loses = (from, to, _) => from != to && (IsCut(from, to) || _random.NextDouble() < _loss);
         for (var i = 0; i < _wanted; i++)
             Skew(_cluster.Start());
     }
