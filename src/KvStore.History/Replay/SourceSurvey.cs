@@ -47,7 +47,7 @@ internal sealed class SourceSurvey(SourceLog log, long? momentMs)
 
     public List<CoveredSpan> Spans { get; } = [];
 
-    public Queue<(long TimeMs, VersionStamp Version, int? Database)> Flushes { get; } = [];
+    public Queue<(long TimeMs, VersionStamp Version, int? Database)> Flushes { get; private set; } = [];
 
     public async Task ReadAsync()
     {
@@ -100,6 +100,10 @@ internal sealed class SourceSurvey(SourceLog log, long? momentMs)
         else if (item is SlotMapItem)
         {
             TryCut(_markerMs, VersionStamp.None);
+        }
+        else if (item is TruncationItem { IsLast: true } step)
+        {
+            Flushes = new(Flushes.Where(flush => !step.Drops(flush.Version.Incarnation, flush.Version.Clock)));
         }
         else if (_finder.In(item) is [_, ..] flushes && _state.IsLoaded && _markerMs != 0)
         {

@@ -163,6 +163,15 @@ public sealed class MomentChoiceTests
     }
 
     [Fact]
+    public async Task A_flush_that_a_failover_has_dropped_is_not_listed()
+    {
+        var node = Node().At(20, Write(1, RecordKind.Flush, "=")).At(30, Write(2, RecordKind.Flush, "="))
+            .At(40, new TruncationItem(new(1), new(1, 1), IsLast: true, []));
+
+        (await Timeline.ReadAsync([node])).Flushes.ShouldBe([Flush(20, database: null)]);
+    }
+
+    [Fact]
     public async Task A_marked_flush_whose_mutations_were_undone_is_not_listed()
     {
         var node = Node().At(20, Marker(1, database: 0)).At(30, Write(2, RecordKind.Deleted, "a="));
