@@ -22,7 +22,7 @@ internal static class WatchErrors
     public static WatchRemedy RemedyFor(KvErrorException error) => error.Code switch
     {
         "NOHISTORY" or "FLUSHED" => WatchRemedy.List,
-        "TRYAGAIN" or "LOADING" or "CLUSTERDOWN" or "MISCONF" => WatchRemedy.Move,
+        "TRYAGAIN" or "LOADING" or "CLUSTERDOWN" or "MISCONF" or "READONLY" => WatchRemedy.Move,
         "TIMEOUT" or "BUSY" or "SESSIONLOST" => WatchRemedy.Repeat,
         // A node that stops, or cannot write its log, gives up its waiting commands with no code of its own.
         "ERR" when error.Message.Contains("may or may not have been applied", StringComparison.Ordinal) =>

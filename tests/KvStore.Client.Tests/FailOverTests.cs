@@ -113,6 +113,18 @@ public sealed class FailOverTests
     }
 
     [Fact]
+    public async Task A_write_that_a_node_without_a_majority_refuses_goes_elsewhere()
+    {
+        using var first = new FakeNode(static _ => "-READONLY no majority: this node reaches 1 of 3 voters\r\n");
+        using var second = new FakeNode(Serving);
+        await using var client = Client(first, second);
+
+        (await client.SetAsync("key", "value")).ShouldBeTrue();
+
+        second.Received.ShouldBe(["SET key value"]);
+    }
+
+    [Fact]
     public async Task All_writes_that_are_under_way_when_a_disk_is_full_go_elsewhere()
     {
         using var first = new FakeNode(static _ => "");

@@ -93,7 +93,7 @@ internal sealed class Store : IDisposable
     {
         KvErrorException { Code: "ERR" } => error.Message.Contains("have been applied", StringComparison.Ordinal),
         KvErrorException refusal => refusal.Code
-            is "LOADING" or "MISCONF" or "NOLEADER" or "NOQUORUM" or "NOREPLICAS" or "TIMEOUT",
+            is "LOADING" or "MISCONF" or "NOLEADER" or "NOQUORUM" or "NOREPLICAS" or "READONLY" or "TIMEOUT",
         _ => error is KvConnectionException or KvReplyLostException,
     };
 

@@ -110,7 +110,8 @@ public sealed class KeyPublisher
 
     /// <summary>Whether an error means that the cluster is unavailable for now.</summary>
     public static bool IsTemporary(string error) => error?.Split(' ')[0]
-        is "TIMEOUT" or "NOQUORUM" or "NOLEADER" or "LOADING" or "TRYAGAIN" or "CLUSTERDOWN" or "UNAVAILABLE" or "BUSY";
+        is "TIMEOUT" or "NOQUORUM" or "NOLEADER" or "LOADING" or "TRYAGAIN" or "CLUSTERDOWN" or "UNAVAILABLE" or "BUSY"
+        or "READONLY";
 
     /// <summary>Moves the moment for <see cref="PublishIf.Unchanged"/> to the present.</summary>
     public async Task MarkAsync()

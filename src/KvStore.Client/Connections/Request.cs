@@ -93,7 +93,8 @@ internal abstract class Request(IFailOver? failOver, bool isRead)
         if (failOver is null || !reply.IsError)
             return false;
         // Not NOLEADER: the node may have run the commands that followed, so a retry would change their order.
-        if (!reply.Bytes.Span.StartsWith("LOADING "u8) && !reply.Bytes.Span.StartsWith("MISCONF "u8))
+        var text = reply.Bytes.Span;
+        if (!text.StartsWith("LOADING "u8) && !text.StartsWith("MISCONF "u8) && !text.StartsWith("READONLY no "u8))
             return false;
         _refusal = reply;
         return true;
