@@ -22,8 +22,8 @@ safety_modes=(
   --modules{," --leader"," --linearizable"," --groups --linearizable"}
   --cold{," --leader --bulk"," --linearizable --bulk"," --forgets"," --chunks"," --watch"," --leader --calm"}
   "--cold --groups"{," --linearizable"}
-  "--disasters "{--quorum,--linearizable}
-  "--terms "{--leader,--collections,--linearizable,"--groups --leader","--leader --"{calm,forgets,pipelines}}
+  "--disasters "{--leader,--quorum,--linearizable}
+  --protocol-20{," --leader"," --collections"," --linearizable"," --losses --leader"," --groups --leader"}
   "--disasters --groups"{," --linearizable"," --collections"," --pins --leader"}
 )
 upgrade_modes=("--upgrades "{--forgets,"--leader --calm",--linearizable,--groups,--leader})

@@ -109,6 +109,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has missed writes for ten minutes, and no peer has filled the gap."
+      - alert: KvStoreWritesDiscarded
+        expr: increase(kvstore_conflicts_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has discarded acknowledged writes, because concurrent ones won."
       - alert: KvStoreManyConflicts
         expr: rate(kvstore_conflicts_total[15m]) > 1
         labels: {severity: warning}

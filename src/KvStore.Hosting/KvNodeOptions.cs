@@ -43,7 +43,7 @@ public sealed class KvNodeOptions
     /// <summary>
     /// True keeps a node that starts in isolation from serving until it sees a majority of voters. The default is
     /// true with several <see cref="Seeds"/> or with discovery, and a new database then also waits for all seeds.
-    /// False lets the first seed serve alone, which can lose acknowledged writes.
+    /// False lets the first seed start alone, and found a second database if it is empty.
     /// </summary>
     public bool? WaitForMajority { get; set; }
 

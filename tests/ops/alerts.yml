@@ -19,6 +19,17 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: late}
             exp_annotations: {summary: The archive of late has a period that cannot be restored.}
+  - name: One discarded write raises an alert
+    interval: 1m
+    input_series:
+      - {series: 'kvstore_conflicts_total{instance="merged"}', values: 0 0 1 1}
+      - {series: 'kvstore_conflicts_total{instance="calm"}', values: 5x3}
+    alert_rule_test:
+      - alertname: KvStoreWritesDiscarded
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: merged}
+            exp_annotations: {summary: "merged has discarded acknowledged writes, because concurrent ones won."}
   - name: The alert on the history names a node that lacks space, and not one that is new
     interval: 1m
     input_series:

@@ -15,10 +15,10 @@ internal sealed class InstalledBuild
 
     private bool _needsNew;
 
-    /// <summary>Its newest protocol.</summary>
-    public byte Protocol { get; private set; } = ProtocolVersion.Newest;
+    /// <summary>Its newest protocol, unless the plan has terms from the start.</summary>
+    public byte Protocol { get; private set; } = Old;
 
-    public byte ProtocolIn(RunPlan plan) => plan.HasTerms ? ProtocolVersion.Terms : Protocol;
+    public byte ProtocolIn(RunPlan plan) => plan.HasTerms ? New : Protocol;
 
     /// <summary>Chooses the next start's build, as an operator who looks at no other node.</summary>
     public void Choose(Machine machine, bool isOriginal, Random random)

@@ -26,8 +26,8 @@ namespace KvStore.Simulator.Commands;
 // * --forgets has the voters forget a replica during a long partition. Without the option, a quarter of the seeds do.
 // * --upgrades runs the same code with a lower protocol version as its old build. Only RollingUpgradeTests runs real
 //   old code.
-// * --terms keeps faults within the fault model, in which only a minority loses its power. With --leader or
-//   --collections it adds changes of voters and a bank, and judges the whole run as at level linearizable.
+// * --protocol-20 lets all nodes lose their power. Without it only a minority does, and --leader and --collections add
+//   changes of voters and a bank, and judge the whole run as at level linearizable.
 // * --recoveries draws its own sizes, and the settings of kv.consistency and kv.cluster (SettingDraws).
 // * --resizes has only faults that destroy no data.
 // * --mishaps lets two sides commit apart, and the operator runs kv keep when asked. No such run is linearizable, so no
@@ -86,8 +86,8 @@ internal sealed class PlanOptions
     private readonly Option<bool> _losses =
         new("--losses") { Description = "With --leader or --collections: only one failed node at a time." };
 
-    private readonly Option<bool> _terms =
-        new("--terms") { Description = "With any mode but --upgrades: protocol 21, where a majority acknowledges." };
+    private readonly Option<bool> _protocol20 =
+        new("--protocol-20") { Description = "The rules of release 0.8.0, which apply until an upgrade is complete." };
 
     private readonly Option<bool> _recoveries =
         new("--recoveries") { Description = "Faults during takeovers, loads, merges, repairs and changes of voters." };
@@ -116,7 +116,7 @@ internal sealed class PlanOptions
     [
         _liveness, _groups, _pins, _disasters, _quorum, _linearizable, _leader, _collections, _chunks, _forgets, _calm,
         _upgrades, _bulk, _pipelines, _overload, _resizes, _mishaps, _watch, _modules, _cold, _resets, _losses,
-        _recoveries, _damage, _databases, _terms,
+        _recoveries, _damage, _databases, _protocol20,
     ];
 
     /// <summary>Gives a command these options.</summary>
@@ -133,7 +133,7 @@ internal sealed class PlanOptions
         command.Validators.Add(result =>
         {
             if (Array.Find([_liveness, _overload], result.GetValue) is { } mode
-                && (Switches.Except([mode, _groups, _terms]).Any(result.GetValue)
+                && (Switches.Except([mode, _groups, _protocol20]).Any(result.GetValue)
                     || Array.Exists(Numbers, number => result.GetResult(number) is not null)))
                 result.AddError($"{mode.Name} draws its own sizes and levels, and combines only with --groups.");
             if (Array.Find([_resizes, _mishaps], result.GetValue) is { } growth
@@ -144,8 +144,8 @@ internal sealed class PlanOptions
             if (Array.Find([_resets, _losses], result.GetValue) is { } ofLeader
                 && !result.GetValue(_leader) && !result.GetValue(_collections))
                 result.AddError($"{ofLeader.Name} needs --leader or --collections.");
-            if (result.GetValue(_terms) && result.GetValue(_upgrades))
-                result.AddError("--upgrades reaches protocol 21 by itself, and does not combine with --terms.");
+            if (result.GetValue(_protocol20) && result.GetValue(_upgrades))
+                result.AddError("--upgrades begins with protocol 20 by itself, and does not combine with it.");
             if (result.GetValue(_losses) && result.GetResult(_copyMode) is not null)
                 result.AddError("--losses chooses wait-for-copy itself.");
             if (result.GetValue(_recoveries)
@@ -153,12 +153,12 @@ internal sealed class PlanOptions
                 result.AddError($"--recoveries has its own faults, and does not combine with {other.Name}.");
             var isStrong = result.GetValue(_quorum) || result.GetValue(_linearizable);
             Option<bool>[] withDamage =
-                [_damage, _quorum, _linearizable, _collections, _chunks, _modules, _databases, _terms];
+                [_damage, _quorum, _linearizable, _collections, _chunks, _modules, _databases, _protocol20];
             if (result.GetValue(_damage) && (!isStrong || Switches.Except(withDamage).Any(result.GetValue)))
                 result.AddError("--damage needs --quorum or --linearizable, and combines only with other workloads.");
-            var hasModel = result.GetValue(_groups) || result.GetValue(_terms) || isStrong;
+            var hasModel = result.GetValue(_groups) || !result.GetValue(_protocol20) || isStrong;
             if (result.GetValue(_disasters) && (!hasModel || result.GetValue(_calm)))
-                result.AddError("--disasters needs --groups, --terms, --quorum or --linearizable, and no --calm.");
+                result.AddError("--disasters excludes --calm, and at protocol 20 needs --groups or a higher level.");
         });
     }
 
@@ -168,7 +168,7 @@ internal sealed class PlanOptions
         var plan = DrawMode(parsed, seed);
         if (parsed.GetValue(_copyMode) is { } mode)
             plan = plan with { Replica = plan.Replica with { CopyMode = mode } };
-        return parsed.GetValue(_terms) ? TermsPlan.Of(plan) : plan;
+        return HasTerms(parsed) ? TermsPlan.Of(plan) : plan;
     }
 
     /// <summary>What has to be said with a seed to have the same plan again.</summary>
@@ -190,6 +190,8 @@ internal sealed class PlanOptions
         return string.Concat(arguments);
     }
 
+    private bool HasTerms(ParseResult parsed) => !parsed.GetValue(_protocol20) && !parsed.GetValue(_upgrades);
+
     private RunPlan DrawMode(ParseResult parsed, long seed)
     {
         if (parsed.GetValue(_liveness))
@@ -199,7 +201,7 @@ internal sealed class PlanOptions
         var plan = PlanGenerator.Draw(seed) with
         {
             HasDisasters = parsed.GetValue(_disasters),
-            HasTerms = parsed.GetValue(_terms),
+            HasTerms = HasTerms(parsed),
             HasUpgrades = parsed.GetValue(_upgrades),
         };
         if (parsed.GetValue(_forgets))

@@ -19,7 +19,7 @@ namespace KvStore.Simulator.Faults;
 // * The operator forgets only a replica whose data is gone.
 // * With groups, a restored copy is from after the first slot map.
 //
-// With --groups, --quorum, --linearizable, --terms or --upgrades, this class leaves out each fault that would break one
+// At protocol 20 with groups or higher levels, and always at 21, this class leaves out each fault that would break one
 // of these rules, so that every check applies. The exception is a damaged majority, where each commit stays readable.
 // --disasters lifts the rules. With groups it also destroys most or all disks of one, so the cluster may "fork". In
 // every mode, damage is accepted only while the rest of the group is intact, and no other data is lost until that node

@@ -52,7 +52,8 @@ internal static class SettingDraws
     public static IReadOnlyList<(string Name, string Reason)> NotDrawn { get; } =
     [
         ("kv.consistency.wait-for-copy", "--wait-for-copy sets it"),
-        ("kv.cluster.protocol-limit", "there is no older protocol to hold"),
+        ("kv.consistency.without-majority", "its commands run at level one, which the seeds have"),
+        ("kv.cluster.protocol-limit", "--protocol-20 has the same effect"),
         ("kv.cluster.start-alone", "it applies only without seeds"),
         ("kv.cluster.transport", "the simulated network replaces the transport"),
         ("kv.cluster.secret", "it belongs to the transport"),

@@ -108,7 +108,7 @@ namespace KvStore.Simulator.Runs;
 // 47. With --losses, the survivors show each search index as its last acknowledged create, drop or flush left it. Such
 //     a command of a failed leader takes effect within a second of the takeover, or never.
 // 48. With --damage, invariants 5, 10, 24 and 35 hold without an operator, on any number of damaged disks.
-// 49. With --terms, invariants 5, 13, 15, 25, 26 and 41 hold at the default levels for the whole run, under all faults
+// 49. With terms, invariants 5, 13, 15, 25, 26 and 41 hold at the default levels for the whole run, under all faults
 //     of the fault model. Only reads are left out, for one leader timeout while a deposed node still leads.
 //
 // With groups, the invariants about replicas hold within each group, and those about clients across groups. A flush may
@@ -122,7 +122,7 @@ namespace KvStore.Simulator.Runs;
 // faults may happen in it. It ends when another node leads, the leader dies, or a forgotten replica merges its writes.
 // For the clients of one node, it ends when that node loses its data. After the first period, a key is judged from its
 // next SET. A run without faults is one period, and so is one with --losses. Within the fault model, so is one
-// above leader or with --terms.
+// above leader or with terms.
 
 /// <summary>All invariants of a run, and what calls them.</summary>
 internal sealed class Invariants

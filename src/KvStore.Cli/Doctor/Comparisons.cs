@@ -10,7 +10,8 @@ internal static class Comparisons
     private const long ClockToleranceMs = 1000;
 
     /// <summary>Groups may differ in their machines.</summary>
-    private static readonly string[] GroupSettings = ["kv.limits.memory", "kv.limits.eviction"];
+    private static readonly string[] GroupSettings =
+        ["kv.limits.memory", "kv.limits.eviction", "kv.consistency.without-majority"];
 
     private static readonly string[] ClusterSettings = ["kv.limits.key", "kv.limits.value", "kv.replication-factor"];
 

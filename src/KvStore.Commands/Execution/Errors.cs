@@ -86,7 +86,8 @@ internal static class Errors
 
     /// <summary>Follows the cause.</summary>
     public const string NoMajorityRemedies =
-        "; not applied. Use another node, or start the missing ones. CONSISTENCY one uses this node's own data.";
+        "; not applied. Use another node, or start the missing ones. CONSISTENCY one uses this node's own data, "
+        + "as all commands do with kv.consistency.without-majority = serve.";
 
     public const string LeaderLost =
         "TIMEOUT the leader failed or did not answer in time; the command may have been applied";

@@ -106,7 +106,8 @@ internal static class NodeConfiguration
             "kv.data-folder", "kv.backup.folder", "kv.archive.folder",
             "kv.log.fsync",
             "kv.consistency.level", "kv.consistency.read", "kv.consistency.write", "kv.consistency.local",
-            "kv.consistency.wait-for-copy", "kv.cluster.wait-for-majority", "kv.cluster.wait-for-seeds",
+            "kv.consistency.wait-for-copy", "kv.consistency.without-majority",
+            "kv.cluster.wait-for-majority", "kv.cluster.wait-for-seeds",
             "akka.remote.dot-netty.tcp.hostname",
             "akka.loglevel",
         ];

@@ -80,6 +80,12 @@ public static class Concerns
             yield return new("data",
                 $"{replication.Diverged} entries had the same version but different contents, which is a bug",
                 "run kv verify, and report it", "repair");
+        if (replication.Conflicts > 0)
+            yield return new("data", $"{replication.Conflicts} acknowledged writes were discarded for concurrent ones",
+                "kv conflicts lists their keys; only level one, local and without-majority = serve allow that")
+            {
+                IsAdvice = true,
+            };
         if (replication.DigestMismatches > 0)
             yield return new("data", "memory corruption detected", "check this machine's memory", "leave", status.Name);
         if (status.Rival is { } rival)

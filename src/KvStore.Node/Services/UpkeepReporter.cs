@@ -63,6 +63,7 @@ internal sealed class UpkeepReporter(NodeEnvironment node, Replica replica, ISer
         info.Field("kv.consistency.voters", settings.LeastVoters);
         info.Field("stored_voters", replica.Status.Registry.Floor.Voters);
         info.Field(CopyModes.Path, CopyModes.ChoiceOf(replica.CopyWait.Mode));
+        info.Field(WithoutMajority.Path, WithoutMajority.WordOf(settings.ServesWithoutMajority));
         info.Field("kv.replication-factor", settings.Group.ReplicationFactor);
         info.Field("configured_default_user", node.Settings.Users.ContainsKey(User.Default) ? 1 : 0);
         foreach (var setting in defaults.Settings)

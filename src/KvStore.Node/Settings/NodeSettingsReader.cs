@@ -73,6 +73,7 @@ internal static class NodeSettingsReader
                 QuorumTimeoutMs = Milliseconds(config, "kv.consistency.timeout", 1_000),
                 LeaderTimeoutMs = Milliseconds(config, "kv.consistency.leader-timeout", 1_500, 10_000),
                 CopyMode = CopyModes.Read(config),
+                ServesWithoutMajority = WithoutMajority.Serves(config),
                 FollowClientsMs = config.ReadSwitch("kv.consistency.leader-follows-clients")
                     ? ReplicaSettings.UsualFollowClientsMs
                     : 0,

@@ -3,9 +3,9 @@ namespace KvStore.Node;
 /// <summary>Reads <c>kv.cluster.wait-for-majority</c> and <c>kv.cluster.wait-for-seeds</c>.</summary>
 internal static class StartWaits
 {
-    /// <summary>With auto, a node waits if its settings show that it is one of several.</summary>
+    /// <summary>With auto, a node waits if its settings show that it is one of several, and needs the others.</summary>
     public static bool ForMajority(Config config) => Read(config, "kv.cluster.wait-for-majority")
-        ?? (HasSeveralSeeds(config) || DiscoverySettings.From(config) is not null);
+        ?? ((HasSeveralSeeds(config) && !WithoutMajority.Serves(config)) || DiscoverySettings.From(config) is not null);
 
     /// <summary>Auto follows the other switch too, so that one line lets a node start alone.</summary>
     public static bool ForSeeds(Config config) =>

@@ -99,10 +99,10 @@ public static class PeerCodec
     {
         var from = new ByteReader(bytes, "message between replicas") { ClockLimit = clockLimit };
         var version = from.Byte();
-        if (version is < FirstVersion or > ProtocolVersion.Terms)
+        if (version is < FirstVersion or > ProtocolVersion.Newest)
             throw new FormatException(
                 $"A peer uses version {version} of the replication protocol; this node reads versions "
-                + $"{FirstVersion} to {ProtocolVersion.Terms}.");
+                + $"{FirstVersion} to {ProtocolVersion.Newest}.");
         var format = manifest is [< (char)128 and var letter] ? Formats.Find((byte)letter) : null;
         var message = (format ?? throw from.Malformed($"unknown kind '{manifest}'")).Read(ref from);
         from.End();

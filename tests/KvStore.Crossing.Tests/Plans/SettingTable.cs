@@ -45,6 +45,7 @@ internal static class SettingTable
         new("kv.consistency.local", "reads", "all") { IsPerNode = true },
         new("kv.consistency.leader-follows-clients", "off"),
         new("kv.consistency.wait-for-copy", "on", "off") { Chance = 0.25 },
+        new("kv.consistency.without-majority", "serve") { Chance = 0.06 },
         new("kv.log.fsync", "always", "never") { Chance = 0.25, IsPerNode = true },
         new("kv.log.fsync-interval", "50ms") { IsPerNode = true },
         new("kv.log.segment", "1m", "4m") { Chance = 0.5, IsPerNode = true },

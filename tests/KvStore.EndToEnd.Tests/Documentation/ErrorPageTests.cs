@@ -59,16 +59,18 @@ public sealed partial class ErrorPageTests
                 + "it grow. The error names the bound and its node; at `kv.limits.memory` it is Redis's. Or the "
                 + "request [needs more memory](memory.md#one-request) than a node has.",
             NotApplied + ", once there is room or with a smaller request"),
+        ("READONLY", "The node reaches [no majority](../guide/consistency.md) of the voters, and closes the "
+            + "connection. The message names the cause.", NotApplied + ", on another node"),
         ("SESSIONLOST", "SESSION: a write that the token covers was lost with the node that accepted it.",
             "Yes, but the write is gone: continue without the token"),
-        ("TIMEOUT", "At level `leader`: the leader failed or did not answer, so the command may or may not have run. "
+        ("TIMEOUT", "At level `leader`: the leader failed, or no majority confirmed, so the command may have run. "
             + "At higher levels: too few voters were reachable to learn whether the write was committed. "
             + "With groups: the node that ran the command was lost, or a split write was applied in part. "
             + "From SESSION: this node has not yet received all that the token covers.",
             "**Only reads, SESSION and idempotent writes**"),
         ("TRYAGAIN", "The key's slot has been moving for too long, or a watch's node is behind or cut off. "
             + "The command did not run.", NotApplied + ", later"),
-        ("UNAVAILABLE", "Precedes `CLUSTERDOWN`, `TRYAGAIN` or `LOADING` where that code would make a client "
+        ("UNAVAILABLE", "Precedes `CLUSTERDOWN`, `TRYAGAIN`, `LOADING` or `READONLY` where that would make a client "
             + "[repeat a pipeline](../guide/clients.md#retries). The command did not run, but others of its pipeline "
             + "may have.", NotApplied + ", later, and only this command"),
         ("UNBLOCKED", "CLIENT UNBLOCK with ERROR ended a waiting command. Earlier writes are not undone.", NotApplied),

@@ -23,6 +23,7 @@ public sealed class StartWaitSettingTests
     [InlineData("abc", true, false, $"{Seeds}=off")]
     [InlineData("abc", false, true, $"{Majority}=off", $"{Seeds}=on")]
     [InlineData("abc", true, true, $"{Majority}=auto", $"{Seeds}=auto")]
+    [InlineData("abc", false, false, "kv.consistency.without-majority=serve")]
     [InlineData("a", true, false, $"{Majority}=on")]
     [InlineData("a", false, true, $"{Seeds}=on")]
     [InlineData("", true, false, $"{Majority}=auto", "kv.discovery.name=nodes.test")]
@@ -42,6 +43,10 @@ public sealed class StartWaitSettingTests
     [InlineData(Seeds)]
     public void Another_value_is_refused(string path) =>
         SetOption.ShouldBeRefused($"{path}=always").ShouldContain("auto, on or off");
+
+    [Fact]
+    public void Without_a_majority_a_node_may_only_refuse_or_serve() =>
+        SetOption.ShouldBeRefused("kv.consistency.without-majority=on").ShouldContain("refuse or serve");
 
     private static string List(string path, string hosts) =>
         $"{path}=[{string.Join(',', hosts.Select(static host => $"\"akka.tcp://kvstore@{host}:4053\""))}]";

@@ -12,7 +12,7 @@ public sealed class GoldenBytesTests
     private const int BytesPerLine = 32;
 
     public static TheoryData<int> Versions =>
-        new(Enumerable.Range(ProtocolVersion.Oldest, ProtocolVersion.Terms - ProtocolVersion.Oldest + 1));
+        new(Enumerable.Range(ProtocolVersion.Oldest, ProtocolVersion.Newest - ProtocolVersion.Oldest + 1));
 
     [Theory]
     [MemberData(nameof(Versions))]

@@ -267,7 +267,7 @@ public sealed class PeerCodecTests
             Should.Throw<FormatException>(() => PeerCodec.Decode(bytes[..cut], manifest));
         Should.Throw<FormatException>(() => PeerCodec.Decode([.. bytes, 0], manifest));
         Should.Throw<FormatException>(() => PeerCodec.Decode(bytes, " "));
-        foreach (var version in (byte[])[13, ProtocolVersion.Terms + 1])
+        foreach (var version in (byte[])[13, ProtocolVersion.Newest + 1])
         {
             bytes[0] = version;
             Should.Throw<FormatException>(() => PeerCodec.Decode(bytes, manifest)).Message.ShouldContain(

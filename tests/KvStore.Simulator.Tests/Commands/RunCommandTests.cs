@@ -96,7 +96,7 @@ public sealed class RunCommandTests : IDisposable
     [Fact]
     public async Task Disasters_need_a_mode_with_a_fault_model()
     {
-        (await Run("--disasters")).Code.ShouldBe(1);
+        (await Run("--disasters", "--protocol-20")).Code.ShouldBe(1);
         _run.ShouldBeEmpty();
     }
 

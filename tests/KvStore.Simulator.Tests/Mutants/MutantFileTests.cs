@@ -53,7 +53,8 @@ public sealed class MutantFileTests
     {
         foreach (var story in Mutant.Names.Select(static n => Mutant.Read(n).Search).OfType<MutantSearch.Story>())
         {
-            var names = story.Test.Split('.');
+            // A nested class is in a part of its outer one.
+            var names = story.Test.Split('.').Select(static name => name.Split('+')[0]).ToArray();
             var file = Path.Combine([Mutant.Root, "tests", string.Join('.', names[..3]), .. names[3..^1]]) + ".cs";
             var parts = Directory.GetFiles(Path.GetDirectoryName(file)!, $"{names[^2]}.*.cs").Append(file);
             string.Concat(parts.Select(File.ReadAllText)).ShouldContain($" {names[^1]}(", Case.Sensitive, file);

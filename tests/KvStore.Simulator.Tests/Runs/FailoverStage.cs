@@ -6,9 +6,12 @@ namespace KvStore.Simulator.Tests.Runs;
 /// <summary>Whole nodes with <c>wait-for-copy</c>, whose leader a test cuts off, kills and brings back.</summary>
 internal sealed class FailoverStage : IDisposable
 {
-    public FailoverStage(int nodes = 3)
+    public FailoverStage(int nodes = 3, bool hasTerms = true)
     {
-        Nodes = new(nodes) { Levels = new(ConsistencyLevel.One, ConsistencyLevel.One, ConsistencyLevel.Leader) };
+        Nodes = new(nodes, vary: plan => plan with { HasTerms = hasTerms })
+        {
+            Levels = new(ConsistencyLevel.One, ConsistencyLevel.One, ConsistencyLevel.Leader),
+        };
         (Leader, Followers) = (Nodes.Leader, Nodes.Followers);
         // A link needs a round trip before it carries a write.
         foreach (var follower in Followers)

@@ -27,6 +27,7 @@ internal sealed class FaultyDiskStage : IDisposable
         var plan = PlanGenerator.Draw(1) with
         {
             Nodes = nodes,
+            HasTerms = true,
             Replica = Shipped.Replica with
             {
                 Durable = true,

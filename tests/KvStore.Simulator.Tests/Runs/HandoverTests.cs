@@ -11,7 +11,7 @@ public sealed class HandoverTests
     [Fact]
     public void A_leader_of_two_that_is_downed_and_joins_again_keeps_its_role()
     {
-        using var stage = new FailoverStage(nodes: 2);
+        using var stage = new FailoverStage(nodes: 2, hasTerms: false);
         var incarnation = ReplicaOf(stage.Leader).Incarnation;
         var membership = stage.Leader.Process!.Membership;
 
@@ -24,7 +24,7 @@ public sealed class HandoverTests
     [Fact]
     public void A_leader_that_resumes_holds_its_clients_until_it_knows_its_boundary()
     {
-        using var stage = new FailoverStage();
+        using var stage = new FailoverStage(hasTerms: false);
         var (nodes, leader) = (stage.Nodes, stage.Leader);
         stage.Cluster.Network.DelayAt[stage.Followers[0].Name] = TimeSpan.FromMilliseconds(10);
         leader.Process!.Lifetime.PausedUntil = nodes.Now + TimeSpan.FromSeconds(2);
@@ -43,7 +43,7 @@ public sealed class HandoverTests
     [Fact]
     public void A_commit_that_only_the_old_leader_knows_outlasts_a_dropped_deletion()
     {
-        using var stage = new FailoverStage(nodes: 2);
+        using var stage = new FailoverStage(nodes: 2, hasTerms: false);
         var (nodes, leader) = (stage.Nodes, stage.Leader);
         nodes.Ask(leader, "HSET h old 1");
         stage.Cluster.Network.DelayAt[leader.Name] = TimeSpan.FromMilliseconds(50);

@@ -14,7 +14,6 @@ internal sealed class MajorityStage : IDisposable
     {
         Nodes = new(nodes, vary: plan => plan with
         {
-            HasTerms = true,
             Disks = DiskFaults.None with { Losses = [PowerLoss.All] },
             Replica = plan.Replica with { ServesWithoutMajority = servesWithoutMajority },
         })

@@ -56,6 +56,21 @@ public sealed class MajorityTests
     }
 
     [Fact]
+    public void A_leader_that_resumes_after_a_long_pause_has_its_writes_wait_until_it_is_registered_again()
+    {
+        using var stage = new MajorityStage();
+        var (nodes, first) = (stage.Nodes, ReplicaOf(stage.Leader).Incarnation);
+
+        stage.Leader.Process!.Lifetime.PausedUntil = nodes.Now + TimeSpan.FromSeconds(4);
+        nodes.Ask(stage.Followers[0], "INCR n").ShouldBe("1");
+        stage.Leader.Disk!.Stall(TimeSpan.FromSeconds(3.5));
+        nodes.RunUntil(() => ReplicaOf(stage.Leader).Incarnation != first);
+        nodes.Run(seconds: 0.15);
+
+        nodes.Ask(stage.Leader, "INCR n").ShouldBe("2");
+    }
+
+    [Fact]
     public void A_leader_that_hears_no_majority_stops_answering_reads()
     {
         using var stage = new MajorityStage();

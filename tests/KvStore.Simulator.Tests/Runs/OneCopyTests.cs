@@ -5,24 +5,34 @@ using static KvStore.Simulator.Tests.Runs.FaultyDiskStage;
 namespace KvStore.Simulator.Tests.Runs;
 
 /// <summary><c>wait-for-copy</c> on three whole nodes, in virtual time.</summary>
-public sealed class OneCopyTests : IDisposable
+public partial class OneCopyTests : IDisposable
 {
     private const double LeaderTimeout = 1.5;
     private const double Hedge = 0.02;
 
-    private readonly FaultyDiskStage _stage = new(3);
+    private readonly FaultyDiskStage _stage;
     private readonly Machine _leader;
     private readonly Machine[] _followers;
 
     public OneCopyTests()
+        : this(hasTerms: true)
     {
+    }
+
+    private OneCopyTests(bool hasTerms)
+    {
+        _stage = new(3, vary: plan => plan with { HasTerms = hasTerms });
         (_leader, _followers) = (_stage.Leader, _stage.Followers);
         _stage.Ask(_followers[0], "CONFIG SET wait-for-copy yes").ShouldBe("OK");
         _stage.Ask(_leader, "RPUSH jobs a b", "SET n 1").ShouldBe("OK");
         _stage.Run(seconds: 1);
     }
 
-    public void Dispose() => _stage.Dispose();
+    public void Dispose()
+    {
+        _stage.Dispose();
+        GC.SuppressFinalize(this);
+    }
 
     [Theory]
     [InlineData("INCR n")]
@@ -102,37 +112,6 @@ public sealed class OneCopyTests : IDisposable
     }
 
     [Fact]
-    public void Without_a_follower_the_leader_replies_alone_after_a_timeout_and_says_so()
-    {
-        Array.ForEach(_followers, _stage.Cluster.CutPower);
-        var replies = _stage.Send(_leader, "INCR n");
-        _stage.Run(LeaderTimeout - 0.1);
-        replies.ShouldBeEmpty();
-
-        _stage.Run(seconds: 0.3);
-        replies.ShouldBe(["2"]);
-        _stage.Ask(_leader, "INFO replication").ShouldContain("wait_for_copy:alone\r\nwait_for_copy_timeouts:1\r\n");
-        _stage.Ask(_leader, "INFO doctor").ShouldContain("replies without a copy");
-
-        _stage.Cluster.Start(_followers[0]);
-        _stage.Run(seconds: 30);
-        _stage.Ask(_leader, "INFO replication").ShouldContain("wait_for_copy:on");
-    }
-
-    [Fact]
-    public void Followers_that_have_ended_cause_no_pause()
-    {
-        Array.ForEach(_followers, _stage.Cluster.Kill);
-        foreach (var follower in _followers)
-            ReplicaOf(_leader).MemberStopped(follower.Process!.LastReplica!.Member);
-        var replies = _stage.Send(_leader, "INCR n");
-
-        _stage.Run(seconds: 0.2);
-
-        replies.ShouldBe(["2"]);
-    }
-
-    [Fact]
     public void A_single_node_is_healthy()
     {
         using var single = new FaultyDiskStage(1);
@@ -141,17 +120,6 @@ public sealed class OneCopyTests : IDisposable
 
         single.Run(seconds: 2);
         single.Ask(single.Leader, "INFO doctor").ShouldNotContain("without a copy");
-    }
-
-    [Fact]
-    public void With_a_minimum_of_replicas_no_write_is_acknowledged_alone()
-    {
-        _stage.Ask(_leader, "CONFIG SET min-replicas-to-write 1");
-        Isolate(_leader);
-
-        _stage.Ask(_leader, "INCR n").ShouldContain("TIMEOUT no other node has confirmed a copy");
-        _stage.Ask(_leader, "INCR n").ShouldContain("NOREPLICAS");
-        _stage.Ask(_leader, "LLEN jobs").ShouldBe("2");
     }
 
     [Fact]
@@ -166,19 +134,6 @@ public sealed class OneCopyTests : IDisposable
         replies[0].ShouldContain("TIMEOUT");
     }
 
-    [Fact]
-    public void Turning_it_off_releases_the_replies()
-    {
-        Mute(_leader);
-        var replies = _stage.Send(_leader, "INCR n");
-        _stage.Run(seconds: 0.1);
-
-        _stage.Send(_leader, "CONFIG SET wait-for-copy no");
-        _stage.Run(Hedge);
-
-        replies.ShouldBe(["2"]);
-    }
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -191,16 +146,6 @@ public sealed class OneCopyTests : IDisposable
         _stage.Cluster.Running.ShouldAllBe(machine => _stage.Ask(machine, "LLEN jobs") == "2");
         _stage.Ask(_leader, "INFO replication").ShouldContain("mutations_lost_in_discards:1\r\n");
         _stage.Ask(_leader, "INFO replication").ShouldContain("discards:0\r\n");
-    }
-
-    [Fact]
-    public void A_pop_that_was_acknowledged_alone_is_kept_when_its_leader_returns()
-    {
-        PopAndDie(afterSeconds: LeaderTimeout + 0.3).ShouldBe(["a"]);
-
-        Return();
-
-        _stage.Cluster.Running.ShouldAllBe(machine => _stage.Ask(machine, "LLEN jobs") == "1");
     }
 
     [Fact]

@@ -3,21 +3,33 @@ using KvStore.Simulator.Cluster;
 namespace KvStore.Simulator.Tests.Runs;
 
 /// <summary>Forwarded requests whose leader dies before it answers, on whole nodes in virtual time.</summary>
-public sealed class ReceiptTests : IDisposable
+public partial class ReceiptTests : IDisposable
 {
     private const string Script = "EVAL return(redis.call('INCR','n')) 0";
 
-    private readonly FailoverStage _stage = new();
+    private readonly FailoverStage _stage;
 
-    public ReceiptTests() =>
+    public ReceiptTests()
+        : this(hasTerms: true)
+    {
+    }
+
+    private ReceiptTests(bool hasTerms)
+    {
+        _stage = new(hasTerms: hasTerms);
         Nodes.Ask(_stage.Leader, "SET n 0", "RPUSH jobs x y", $"SCRIPT LOAD {Script.Split(' ')[1]}");
+    }
 
     public static TheoryData<int, bool> CallersAndCopies =>
         new() { { 0, false }, { 0, true }, { 1, false }, { 1, true } };
 
     private FaultyDiskStage Nodes => _stage.Nodes;
 
-    public void Dispose() => _stage.Dispose();
+    public void Dispose()
+    {
+        _stage.Dispose();
+        GC.SuppressFinalize(this);
+    }
 
     [Theory]
     [MemberData(nameof(CallersAndCopies))]
@@ -97,41 +109,6 @@ public sealed class ReceiptTests : IDisposable
 
         (replies[1], replies[3]).ShouldBe(("1", "1"));
         replies[2].ShouldStartWith("TIMEOUT");
-    }
-
-    [Fact]
-    public void Without_a_boundary_a_write_is_not_run_again()
-    {
-        _stage.Mute();
-        var replies = Nodes.Send(_stage.Followers[0], "RPUSH jobs z");
-        Nodes.Run(seconds: 0.1);
-        _stage.Cluster.Kill(_stage.Followers[1]);
-
-        _stage.KillLeader();
-
-        Nodes.Run(seconds: 3);
-        replies.ShouldHaveSingleItem().ShouldStartWith("TIMEOUT");
-        Nodes.Ask(_stage.Followers[0], "LLEN jobs").ShouldBe("2");
-    }
-
-    [Fact]
-    public void A_push_that_both_sides_of_a_partition_have_run_is_listed_as_a_conflict()
-    {
-        _stage.Mute();
-        var replies = Nodes.Send(_stage.Followers[0], "RPUSH jobs z");
-        Nodes.Run(seconds: 0.1);
-        foreach (var follower in _stage.Followers)
-            _stage.Cluster.Network.Cut(follower.Name, _stage.Leader.Name);
-        Nodes.Ask(_stage.Leader, "INCR n").ShouldBe("1");
-        Nodes.Run(seconds: 1);
-        var successor = _stage.Followers.Single(static machine => IsLeading(machine));
-
-        _stage.Cluster.Network.MendAll();
-        Nodes.Run(seconds: 20);
-
-        replies.ShouldBe(["3"]);
-        _stage.AllShouldAnswer("GET n", "1");
-        Nodes.Ask(successor, "CONFLICTS").ShouldContain("jobs");
     }
 
     private static bool IsLeading(Machine machine) => FaultyDiskStage.ReplicaOf(machine).Leadership.IsLeading;

@@ -16,109 +16,78 @@ public sealed class SeedTests
 
     [Fact]
     [Trait("Category", "Gate")]
-    public void Seeds_at_level_one_pass() => Pass(Sweep);
+    public void Seeds_at_level_one_pass() => Pass("");
 
     [Fact]
     [Trait("Category", "Gate")]
-    public void Seeds_at_quorum_pass() =>
-        Pass(Sweep, static seed => ConsensusPlan.Of(WithLeader(seed), ConsistencyLevel.Quorum), " --quorum");
+    public void Seeds_at_quorum_pass() => Pass("--quorum");
 
     [Fact]
     [Trait("Category", "Gate")]
-    public void Seeds_at_level_linearizable_pass() => Pass(
-        Sweep, static seed => ConsensusPlan.Of(WithLeader(seed), ConsistencyLevel.Linearizable), " --linearizable");
+    public void Seeds_at_level_linearizable_pass() => Pass("--linearizable");
 
     [Fact]
     [Trait("Category", "Gate")]
-    public void Seeds_at_level_linearizable_with_collections_pass() => Pass(
-        Sweep,
-        static seed => ConsensusPlan.Of(
-            LeaderPlan.WithCollections(PlanGenerator.Draw(seed)), ConsistencyLevel.Linearizable),
-        " --collections --linearizable");
+    public void Seeds_at_level_linearizable_with_collections_pass() => Pass("--collections --linearizable");
 
     [Fact]
     [Trait("Category", "Gate")]
-    public void Mirrors_of_a_watch_end_equal_to_the_database_under_faults_and_moves() => Pass(
-        Sweep,
-        static seed =>
-        {
-            var plan = GroupPlan.WithGroups(PlanGenerator.Draw(seed));
-            var workload = plan.Workload with { Clients = 2, Think = TimeSpan.FromMilliseconds(500) };
-            return GroupPlan.WithMoves(plan with { Workload = workload, HasWatchers = true });
-        },
-        " --clients 2 --think-ms 500 --groups --watch");
+    public void Mirrors_of_a_watch_end_equal_to_the_database_under_faults_and_moves() =>
+        Pass("--clients 2 --think-ms 500 --groups --watch");
 
     [Fact]
     [Trait("Category", "Gate")]
-    public void Sketches_and_time_series_converge_at_level_one() => PassWithModules(static plan => plan, "");
+    public void Sketches_and_time_series_converge_at_level_one() =>
+        Pass("--clients 4 --think-ms 100 --modules", Only(7, count: 2));
 
     [Fact]
     [Trait("Category", "Gate")]
-    public void Sketches_and_time_series_are_linearizable() => PassWithModules(
-        static plan => ConsensusPlan.Of(LeaderPlan.Of(plan), ConsistencyLevel.Linearizable), " --linearizable");
+    public void Sketches_and_time_series_are_linearizable() =>
+        Pass("--clients 4 --think-ms 100 --linearizable --modules", Only(7, count: 2));
 
     [Fact]
     [Trait("Category", "Gate")]
-    public void Seeds_with_terms_lose_no_acknowledged_write() =>
-        Pass(Sweep, static seed => TermsPlan.Of(WithLeader(seed)), " --leader --terms");
+    public void Seeds_at_protocol_20_pass() => Pass("--leader --protocol-20");
 
     [Fact]
-    public void Seeds_at_level_leader_pass() => Pass(Sweep, WithLeader, " --leader");
+    public void Seeds_at_level_leader_pass() => Pass("--leader");
 
     [Fact]
     [Trait("Category", "Slow")]
-    public void Seeds_at_level_leader_without_faults_are_linearizable() =>
-        Pass(Sweep, static seed => CalmPlan.Of(WithLeader(seed)), " --leader --calm");
+    public void Seeds_at_level_leader_without_faults_are_linearizable() => Pass("--leader --calm");
 
     [Fact]
     [Trait("Category", "Gate")]
-    public void Chunked_strings_without_faults_are_linearizable() => Pass(
-        Sweep, static seed => PlanGenerator.WithChunks(CalmPlan.Of(WithLeader(seed))), " --leader --chunks --calm");
+    public void Chunked_strings_without_faults_are_linearizable() => Pass("--leader --chunks --calm");
 
     [Fact]
     [Trait("Category", "Slow")]
-    public void Seeds_with_runs_and_patches_pass() =>
-        Pass(Sweep, static seed => BulkPlan.Of(WithLeader(seed)), " --leader --bulk");
+    public void Seeds_with_runs_and_patches_pass() => Pass("--leader --bulk");
 
     [Fact]
     [Trait("Category", "Gate")]
-    public void Slots_move_between_groups_under_faults() => Pass(
-        new SweepSettings(2, Count: 1, Limit: null, Jobs: 1, StopsAtFirst: false),
-        static seed => WithGroups(seed, static plan => plan),
-        " --groups");
+    public void Slots_move_between_groups_under_faults() => Pass("--groups", Only(2));
 
     [Fact]
     [Trait("Category", "Slow")]
-    public void Seeds_with_lasting_faults_pass() =>
-        Pass(Sweep, static seed => LivenessGenerator.Draw(seed), " --liveness");
+    public void Seeds_with_lasting_faults_pass() => Pass("--liveness");
 
     [Fact]
     [Trait("Category", "Gate")]
-    public void Overload_at_two_levels_only_slows_the_heavy_clients() => Pass(
-        new SweepSettings(3, Count: 1, Limit: null, Jobs: 1, StopsAtFirst: false),
-        static seed => OverloadPlan.Draw(seed),
-        " --overload");
+    public void Overload_at_two_levels_only_slows_the_heavy_clients() => Pass("--overload", Only(3));
 
     [Fact]
     [Trait("Category", "Gate")]
-    public void Resets_and_loss_on_all_links_leave_one_leader() => Pass(
-        new SweepSettings(11, Count: 1, Limit: null, Jobs: 1, StopsAtFirst: false),
-        static seed => BadLinksPlan.Of(CalmPlan.Of(WithLeader(seed))),
-        " --leader --resets");
+    public void Resets_and_loss_on_all_links_leave_one_leader() => Pass("--leader --resets", Only(11));
 
     [Fact]
     [Trait("Category", "Gate")]
-    public void With_one_copy_the_loss_of_a_node_loses_no_acknowledged_write() => Pass(
-        new SweepSettings(8, Count: 1, Limit: null, Jobs: 1, StopsAtFirst: false),
-        static seed => OneCopyPlan.WithLosses(WithLeader(seed)),
-        " --leader --losses");
+    public void With_one_copy_the_loss_of_a_node_loses_no_acknowledged_write() => Pass("--leader --losses", Only(8));
 
     [Fact]
     [Trait("Category", "Gate")]
-    public void Voters_that_lose_sectors_keep_every_commit_without_an_operator() => Pass(
-        new SweepSettings(101, Count: 2, Limit: null, Jobs: 1, StopsAtFirst: false),
-        static seed => DamagePlan.Of(ConsensusPlan.Of(WithLeader(seed), ConsistencyLevel.Linearizable)),
-        " --linearizable --damage");
+    public void Voters_that_lose_sectors_keep_every_commit_without_an_operator() =>
+        Pass("--linearizable --damage", Only(101, count: 2));
 
     [Fact]
     public void Every_kind_of_fault_is_drawn()
@@ -144,20 +113,12 @@ public sealed class SeedTests
     private static RunPlan WithGroups(long seed, Func<RunPlan, RunPlan> level) =>
         GroupPlan.WithMoves(level(GroupPlan.WithGroups(PlanGenerator.Draw(seed))));
 
-    private static void PassWithModules(Func<RunPlan, RunPlan> level, string options) => Pass(
-        new SweepSettings(7, Count: 2, Limit: null, Jobs: 2, StopsAtFirst: false),
-        seed =>
-        {
-            var plan = PlanGenerator.Draw(seed);
-            var workload = plan.Workload with { Clients = 4, Think = TimeSpan.FromMilliseconds(100), Modules = true };
-            return level(plan with { Workload = workload });
-        },
-        $" --clients 4 --think-ms 100{options} --modules");
+    private static SweepSettings Only(long first, int count = 1) =>
+        new(first, count, Limit: null, Jobs: count, StopsAtFirst: false);
 
-    private static void Pass(SweepSettings settings) => Pass(settings, PlanGenerator.Draw, "");
-
-    private static void Pass(SweepSettings settings, Func<long, RunPlan> draw, string options)
+    private static void Pass(string arguments, SweepSettings? seeds = null)
     {
+        var (settings, draw, options) = (seeds ?? Sweep, PlanArguments.Parse(arguments), $" {arguments}".TrimEnd());
         using var failed = new StringWriter(CultureInfo.InvariantCulture);
         var summary = new SweepSummary();
         new SeedSweep<RunResult>(seed => Simulation.Run(draw(seed)), TimeProvider.System).Run(settings, (result, _) =>

@@ -1,8 +1,6 @@
-using System.CommandLine;
 using KvStore.Actors.Configuration;
 using KvStore.Core.Replication.Context;
 using KvStore.Node;
-using KvStore.Simulator.Commands;
 using KvStore.Simulator.Plans;
 
 namespace KvStore.Simulator.Tests.Runs;
@@ -30,7 +28,14 @@ public sealed class ShippedSettingsTests
     public void An_option_chooses_another_value(string options, CopyMode mode) =>
         Plans(options).ShouldAllBe(plan => plan.Replica.CopyMode == mode);
 
-    // These sizes and times are scaled down, so that short runs reach them.
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("--liveness", true)]
+    [InlineData("--leader --protocol-20", false)]
+    public void A_mode_runs_the_newest_protocol_unless_it_names_another(string options, bool hasTerms) =>
+        Plans(options).ShouldAllBe(plan => plan.HasTerms == hasTerms);
+
+    // These sizes and times are scaled down, so that short runs reach them. The voters follow from the seeds.
     [Fact]
     public void Without_options_only_scaled_settings_never_have_their_default()
     {
@@ -39,7 +44,7 @@ public sealed class ShippedSettingsTests
         NeverDefault(Product.Replica, plans.Select(static plan => plan.Replica)).ShouldBe(
             [
                 "MessageBytes", "BacklogBytes", "BackfillBytes", "RequestTimeoutMs", "SilenceMs", "StepDelayMs",
-                "AntiEntropyIntervalMs",
+                "AntiEntropyIntervalMs", "LeastVoters",
             ],
             ignoreOrder: true);
     }
@@ -53,12 +58,6 @@ public sealed class ShippedSettingsTests
             .Where(setting => !drawn.Any(own => Equals(setting.GetValue(own), setting.GetValue(shipped))))
             .Select(static setting => setting.Name);
 
-    private static List<RunPlan> Plans(string arguments)
-    {
-        var (command, options) = (new Command("run"), new PlanOptions());
-        options.AddTo(command);
-        var parsed = command.Parse(arguments);
-        parsed.Errors.ShouldBeEmpty();
-        return [.. Enumerable.Range(1, 50).Select(seed => options.Draw(parsed, seed))];
-    }
+    private static List<RunPlan> Plans(string arguments) =>
+        [.. Enumerable.Sequence(1L, 50L, 1L).Select(PlanArguments.Parse(arguments))];
 }

@@ -1,17 +1,24 @@
+using KvStore.Core.Replication.Messages;
 using KvStore.Simulator.Cluster;
 using static KvStore.Simulator.Tests.Runs.FaultyDiskStage;
 
 namespace KvStore.Simulator.Tests.Runs;
 
 /// <summary>A lost leader's writes beyond its boundary, on whole nodes in virtual time.</summary>
-public sealed class TruncationTests : IDisposable
+public partial class TruncationTests : IDisposable
 {
     private static readonly string[] Transfer = ["MULTI", "LPOP jobs", "DECRBY a 10", "INCRBY b 10", "EXEC"];
 
-    private readonly FailoverStage _stage = new();
+    private readonly FailoverStage _stage;
 
     public TruncationTests()
+        : this(hasTerms: true)
     {
+    }
+
+    private TruncationTests(bool hasTerms)
+    {
+        _stage = new(hasTerms: hasTerms);
         // The deletion lets the watermark pass these writes, which a session would then refuse.
         Nodes.Ask(Leader, "MSET a 100 b 100 c 100", "RPUSH jobs x y", "HSET h f 1 g 2");
         Nodes.Ask(Leader, "SET lease 1 EX 900", "DEL warm");
@@ -22,7 +29,11 @@ public sealed class TruncationTests : IDisposable
 
     private Machine Leader => _stage.Leader;
 
-    public void Dispose() => _stage.Dispose();
+    public void Dispose()
+    {
+        _stage.Dispose();
+        GC.SuppressFinalize(this);
+    }
 
     [Theory]
     [InlineData("SET a 1")]
@@ -194,7 +205,7 @@ public sealed class TruncationTests : IDisposable
         Nodes.Send(Leader, "SET a dropped");
         Nodes.Run(seconds: 0.01);
         _stage.Cluster.Kill(Leader);
-        RunUntil(() => ReplicaOf(lagging).Status.Boundaries.Any(static b => b.Witnesses.Count > 0));
+        RunUntil(() => ReplicaOf(lagging).Status.Boundaries.Any(static b => b.Phase == BoundaryPhase.Recorded));
         _stage.Cluster.Network.MendAll();
         bandwidths[Leader.Name] = 200_000;
 
@@ -218,20 +229,6 @@ public sealed class TruncationTests : IDisposable
         Nodes.Run(seconds: 60);
 
         ShouldHaveFirstData();
-    }
-
-    [Fact]
-    public void A_write_at_level_one_does_not_wait_and_is_kept()
-    {
-        _stage.Mute();
-        var replies = Nodes.Send(Leader, "CONSISTENCY one", "SET a 1");
-        Nodes.Run(seconds: 0.01);
-        replies.Count.ShouldBe(2);
-        _stage.KillLeader();
-
-        _stage.Return();
-
-        _stage.AllShouldAnswer("GET a", "1");
     }
 
     private void RunUntil(Func<bool> isReached)

@@ -146,6 +146,9 @@ internal sealed class ReplicaContext
         set => (field, _hasOnlyOneReplica) = (value, value.Current.Count() + value.ReservedVotes.Count() <= 1);
     } = ReplicaRegistry.Empty;
 
+    /// <summary>True while only a sync keeps a new incarnation from registering. Writes wait for both.</summary>
+    public bool AwaitsClockToRegister { get; set; }
+
     /// <summary>The number of seeds that count as voters. Written by <see cref="VoterSetting"/>.</summary>
     public int? OwnSeeds { get; set; }
 

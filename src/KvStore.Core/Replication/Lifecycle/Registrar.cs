@@ -51,6 +51,7 @@ internal sealed class Registrar(
     /// </summary>
     public bool EnsureRegistered()
     {
+        context.AwaitsClockToRegister = false;
         if (IsEntryCurrent())
             return true;
         if (!MayRegister())
@@ -193,7 +194,9 @@ internal sealed class Registrar(
         // The new entry must win over the old one, whatever the clock of the process that wrote that.
         foreach (var other in peers.Registry.Entries)
             context.Clock.Observe(other.Clock);
-        return context.Reservation.MayStampOrExtend() && !IsEntryInUse();
+        var (mayStamp, isFree) = (context.Reservation.MayStampOrExtend(), !IsEntryInUse());
+        context.AwaitsClockToRegister = isFree && !mayStamp && context.Stage.IsServing;
+        return mayStamp && isFree;
     }
 
     // Two statuses of a live process with this data will show it to be a duplicate.

@@ -40,7 +40,7 @@ internal sealed class WriteGuard(ReplicaContext context, Registrations registrat
 
     private string? RegistrationRefusal()
     {
-        if (registrations.IsRegistered)
+        if (registrations.IsRegistered || context.AwaitsClockToRegister)
             return null;
         if (registrations.Registry.IsFull)
             return $"This node cannot register: the limit of {ReplicaRegistry.MaxEntries} replicas is reached. "

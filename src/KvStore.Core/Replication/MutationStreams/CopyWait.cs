@@ -1,6 +1,7 @@
 namespace KvStore.Core.Replication.MutationStreams;
 
-// kv.consistency.wait-for-copy adds no level and no route. A write takes these steps:
+// kv.consistency.wait-for-copy at protocol 20. From 21 on, Commits decides, and this serves only a follower's own
+// writes at level one under the value on. A write takes these steps:
 //
 // 1. The node applies and publishes it as usual, and ReplyGate holds the reply.
 // 2. One CopyRequest covers all writes of a round. It goes to the peer that was quickest, and to all others after 10 ms

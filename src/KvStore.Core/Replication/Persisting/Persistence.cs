@@ -98,7 +98,7 @@ public sealed class Persistence
     /// Whether the clock reservation has room for a batch of writes. If not, call <see cref="ExtendClockReservation"/>
     /// and wait for the sync, to avoid <see cref="HasUnreservedVersions"/>.
     /// </summary>
-    public bool MayStamp => _context.Reservation.MayStamp;
+    public bool MayStamp => _context.Reservation.MayStamp && !_context.AwaitsClockToRegister;
 
     /// <summary>
     /// True while a version exceeds the clock reservation on disk. Until the next sync, the owner must release no reply

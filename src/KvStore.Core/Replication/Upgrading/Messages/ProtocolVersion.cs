@@ -9,11 +9,11 @@ public static class ProtocolVersion
     /// <summary>The oldest version that this build speaks: that of release 0.8.0.</summary>
     public const byte Oldest = 20;
 
-    /// <summary>Only a majority acknowledges. Only a replica whose settings name this version offers it.</summary>
+    /// <summary>Only a majority acknowledges.</summary>
     public const byte Terms = 21;
 
     /// <summary>The newest version that a node offers.</summary>
-    public const byte Newest = Oldest;
+    public const byte Newest = Terms;
 }
 
 /// <summary>The protocol versions of one node. Each is at least the one before it.</summary>
