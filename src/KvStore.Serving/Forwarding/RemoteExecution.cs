@@ -131,7 +131,7 @@ public sealed class RemoteExecution
         Router = new(
             replica, placement, parts.Authorization, blocked, targets, _retries, writer,
             new(replica, plan, targets, writer), _scatterer, _nodeCalls);
-        var store = new RemoteReplies(parts.Statistics, replica.Leadership, targets);
+        var store = new RemoteReplies(parts.Statistics, replica, targets);
         Replies = new(parts.Executor, parts.Statistics, blocked, store, _retries, reads, _scatterer);
         (tracking.Started, tracking.Stopped) = (_tracking.OnStarted, _tracking.OnStopped);
         replica.Groups.MapChanged += (_, _) => _retries.OnMapChanged();

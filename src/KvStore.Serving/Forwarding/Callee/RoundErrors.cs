@@ -16,4 +16,10 @@ internal static class RoundErrors
         var voters = sequencer.DescribeVoters(level) + disks;
         return mayHaveRun ? Errors.Unacknowledged(voters) : Errors.NoQuorum(voters);
     }
+
+    /// <summary>The error where no leader has taken it. Without a majority, this node names the voters.</summary>
+    public static string OfNoLeader(Replica replica, string group) =>
+        group == replica.Groups.Name && replica.Quorum.MissingMajority is not null
+            ? Errors.NoQuorum(replica.Quorum.Sequencer.DescribeVoters(ConsistencyLevel.Quorum))
+            : Errors.NoRound;
 }

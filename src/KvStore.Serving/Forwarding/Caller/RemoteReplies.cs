@@ -1,8 +1,9 @@
 using System.Text;
 using KvStore.Commands.Execution;
+using KvStore.Core.Replication;
 using KvStore.Core.Replication.Consistency;
-using KvStore.Core.Replication.Leader;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Forwarding.Callee;
 using KvStore.Serving.Forwarding.Links;
 using KvStore.Serving.Pipeline;
 
@@ -13,12 +14,11 @@ namespace KvStore.Serving.Forwarding.Caller;
 /// may have run is reported as in doubt, unless it only prefers the leader. Every other command gets no reply, and so
 /// is admitted again.
 /// </summary>
-internal sealed class RemoteReplies(CallStatistics statistics, Leadership leadership, Targets targets)
+internal sealed class RemoteReplies(CallStatistics statistics, Replica replica, Targets targets)
 {
     private static readonly byte[] LeaderLost = Line(Errors.LeaderLost);
     private static readonly byte[] NodeLost = Line(Errors.NodeLost);
     private static readonly byte[] NoLeader = Line(Errors.NoLeader);
-    private static readonly byte[] NoRound = Line(Errors.NoRound);
     private static readonly byte[] Ok = [.. "+OK\r\n"u8];
     private static readonly byte[] Queued = [.. "+QUEUED\r\n"u8];
 
@@ -37,7 +37,7 @@ internal sealed class RemoteReplies(CallStatistics statistics, Leadership leader
     {
         var answered = Store(batch, handle);
         if (handle is { Target: Target.Leader, Outcome: RunOutcome.Lost, Unrepeatable: > 0, IsOptional: false })
-            leadership.Forwards.Failed++;
+            replica.Leadership.Forwards.Failed++;
         if (answered == 0)
             return;
 
@@ -47,7 +47,7 @@ internal sealed class RemoteReplies(CallStatistics statistics, Leadership leader
             // The round trip began after the whole batch had arrived, so it is a barrier for the batch's later reads.
             ref var state = ref handle.Client.Session.Batch;
             state.IsCaughtUp |= handle.Link.IsPeer && isTimed;
-            state.ConfirmCaughtUp(leadership);
+            state.ConfirmCaughtUp(replica.Leadership);
             if (isTimed)
                 statistics.CountAtLevel(ConsistencyLevel.Leader, handle.SentAt, answered);
         }
@@ -126,7 +126,9 @@ internal sealed class RemoteReplies(CallStatistics statistics, Leadership leader
                 return UnknownOutcome(handle);
             // Each later command for the leader would wait as long again.
             case RunOutcome.Overdue when IsLaterAndNeedsLeader(batch, handle.Items[item], transaction, handle):
-                return handle.Target == Target.Round ? NoRound : NoLeader;
+                return handle.Target == Target.Round
+                    ? Line(RoundErrors.OfNoLeader(replica, handle.Link.Group))
+                    : NoLeader;
             default:
                 return default;
         }

@@ -4,6 +4,7 @@ using KvStore.Core;
 using KvStore.Core.Flow;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Sharding;
+using KvStore.Serving.Forwarding.Callee;
 using KvStore.Serving.Forwarding.Links;
 using KvStore.Serving.Pipeline;
 using KvStore.Serving.Pipeline.Blocking;
@@ -72,8 +73,8 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
         if (missingMs < PatienceMs(group, target) || IsBlockedAnyway(context.Session))
             return Defer(ref context);
         if (group == _groups.Name && replica.Leadership.LeaderOutOfReach is { } cause)
-            return Refuse($"{NoLeader(target)} ({cause})", ref context);
-        return Refuse(NoLeader(target), ref context);
+            return Refuse($"{NoLeader(group, target)} ({cause})", ref context);
+        return Refuse(NoLeader(group, target), ref context);
     }
 
     /// <summary>Reacts to a request that has not run a command. Null if that may be admitted again now.</summary>
@@ -127,18 +128,20 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
         _change.Raise();
     }
 
-    private static string NoLeader(Target target) => target == Target.Round ? Errors.NoRound : Errors.NoLeader;
+    private string NoLeader(string group, Target target) =>
+        target == Target.Round ? RoundErrors.OfNoLeader(replica, group) : Errors.NoLeader;
 
-    private static string? RefusalAfter(Bounce bounce, int count)
+    private string? RefusalAfter(Bounce bounce, int count)
     {
+        var group = bounce.Link.Group;
         var isForLeader = bounce.Target is Target.Leader or Target.Round;
         if (bounce.Outcome == RunOutcome.Overdue)
-            return isForLeader ? NoLeader(bounce.Target) : Errors.GroupDown(bounce.Link.Group);
+            return isForLeader ? NoLeader(group, bounce.Target) : Errors.GroupDown(group);
         if (isForLeader && bounce is { Outcome: RunOutcome.Unreached, Link.Link.IsStalled: true })
-            return NoLeader(bounce.Target);
+            return NoLeader(group, bounce.Target);
         if (count <= MaxRetries)
             return null;
-        return bounce.Outcome == RunOutcome.NeedsLeader ? NoLeader(bounce.Target) : Errors.SlotMoving;
+        return bounce.Outcome == RunOutcome.NeedsLeader ? NoLeader(group, bounce.Target) : Errors.SlotMoving;
     }
 
     private string? MissingMajority(string group, long missingMs)
