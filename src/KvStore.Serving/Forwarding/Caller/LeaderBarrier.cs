@@ -44,7 +44,7 @@ internal sealed class LeaderBarrier(
 
     // When a wait has last seen an election, or a change of the leader.
     private long? _electingMs;
-    private IncarnationId? _leader;
+    private IncarnationId? _leader = nodes.LeaderOf(group);
 
     // After a failure, a barrier without readers waits for the next tick or leader.
     private bool _hasFailed;
@@ -142,25 +142,27 @@ internal sealed class LeaderBarrier(
 
     private void SkipLeader()
     {
-        if (!MaySkip() || !parts.Routes.Skipped.Add(group))
+        if (_replica.ServesWithoutMajority && MayLackMajority())
+            parts.Routes.Leaderless.Add(group);
+        else if (!MaySkipWithMajority())
+            return;
+        if (!parts.Routes.Skipped.Add(group))
             return;
         _replica.Leadership.Forwards.Fallbacks++;
         _sent?.Barrier.Wait.End();
         _next.Wait.End();
     }
 
-    // A majority's own election is waited for in any case.
-    private bool MaySkip()
-    {
-        if (!_replica.ServesWithoutMajority)
-            return _replica.MayFallBack;
-        return group != _replica.Groups.Name || _replica.Quorum.MissingMajority is not null;
-    }
+    private bool MayLackMajority() => group != _replica.Groups.Name || _replica.Quorum.MissingMajority is not null;
+
+    // With terms, a majority's own election is waited for in any case.
+    private bool MaySkipWithMajority() => _replica.MayFallBack && !(_replica.Leadership.UsesTerms && IsElecting());
 
     private void OnLeaderFound()
     {
         _wantedSinceMs = _next.Readers.Count > 0 ? NowMs : null;
         parts.Routes.Skipped.Remove(group);
+        parts.Routes.Leaderless.Remove(group);
         nodes.NoteFound(group, Target.Leader);
     }
 

@@ -27,6 +27,9 @@ internal sealed class RouteFinder(
     /// <summary>The groups whose leader this node does not wait for. Their barriers decide that.</summary>
     public HashSet<string> Skipped { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>Those of them in which commands that need the leader run at level one too.</summary>
+    public HashSet<string> Leaderless { get; } = new(StringComparer.Ordinal);
+
     public bool Skips(string group) => Skipped.Count > 0 && Skipped.Contains(group);
 
     /// <summary>The levels of a connection's commands in a group now.</summary>
@@ -56,7 +59,7 @@ internal sealed class RouteFinder(
     }
 
     private ConsistencyLevels PromisedIn(string group, ClientSession session) =>
-        Skips(group) && _replica.ServesWithoutMajority ? session.Levels.WithoutLeader : session.Levels;
+        Skips(group) && Leaderless.Contains(group) ? session.Levels.WithoutLeader : session.Levels;
 
     private bool MayWriteFor(IRemoteSession remote)
     {
