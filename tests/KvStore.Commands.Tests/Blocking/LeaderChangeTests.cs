@@ -76,10 +76,10 @@ public sealed class LeaderChangeTests : IDisposable
     }
 
     [Theory]
-    [InlineData("RPUSH q a b", "BLPOP q 0", "LLEN q")]
-    [InlineData("RPUSH q a b", "BLMOVE q r LEFT LEFT 0", "LLEN q")]
-    [InlineData("ZADD q 1 a 2 b", "BZPOPMIN q 0", "ZCARD q")]
-    public void A_pop_whose_leader_falls_silent_is_not_run_again(string push, string pop, string count)
+    [InlineData("RPUSH q a b", "BLPOP q 0", "q a", "LLEN q")]
+    [InlineData("RPUSH q a b", "BLMOVE q r LEFT LEFT 0", "a", "LLEN q")]
+    [InlineData("ZADD q 1 a 2 b", "BZPOPMIN q 0", "q a 1", "ZCARD q")]
+    public void A_pop_whose_leader_falls_silent_is_not_run_again(string push, string pop, string reply, string count)
     {
         Network.TurnCopiesOff();
         _cluster.Send(1, push);
@@ -90,17 +90,19 @@ public sealed class LeaderChangeTests : IDisposable
 
         _cluster.Pass(5_000);
 
-        waiter.Replies.ShouldContain(LeaderLost);
+        waiter.Replies.ShouldBe(reply);
         _cluster.Ask(2, count).ShouldBe("1");
     }
 
     [Fact]
-    public void A_pop_of_a_crashed_leader_is_delivered_if_its_reply_arrived()
+    public void A_pop_whose_element_is_lost_with_the_leader_goes_on_waiting()
     {
         Network.TurnCopiesOff();
         var waiter = _cluster.Send(2, "BLPOP q 0");
         PushAndCrash(static message => message is Mutations);
-        waiter.Replies.ShouldBe("q a");
+        waiter.Replies.ShouldBe("");
+        _cluster.Send(1, "RPUSH q b");
+        waiter.Replies.ShouldBe("q b");
     }
 
     [Theory]
@@ -108,13 +110,13 @@ public sealed class LeaderChangeTests : IDisposable
     [InlineData(2, "BLPOP q 0")]
     [InlineData(2, "BLPOP q 1")]
     [InlineData(2, "BLMPOP 0 2 other q LEFT")]
-    public void A_waiter_that_a_crashed_leader_has_served_unseen_gets_an_error(int node, string pop)
+    public void A_waiter_that_a_crashed_leader_has_served_unseen_gets_that_element(int node, string pop)
     {
         Network.TurnCopiesOff();
         var (served, other) = (_cluster.Send(node, pop), _cluster.Send(node, "BLPOP idle 0"));
         PushAndCrash(message => HasPopped && IsReply(message));
         _cluster.Ask(1, "LLEN q").ShouldBe("0");
-        served.Replies.ShouldContain(LeaderLost);
+        served.Replies.ShouldBe("q a");
         _cluster.Send(1, "RPUSH idle b");
         other.Replies.ShouldBe("idle b");
     }
@@ -177,16 +179,17 @@ public sealed class LeaderChangeTests : IDisposable
     }
 
     [Fact]
-    public void A_pop_is_delivered_although_the_gateway_stays_behind_a_live_leader()
+    public void A_pop_is_delivered_once_the_gateway_has_caught_up_with_a_live_leader()
     {
         Network.TurnCopiesOff();
         var waiter = _cluster.Send(1, "BLPOP q 0");
         Network.Loses = static (_, _, message) => message is Mutations or BackfillEnd;
         _cluster.Send(0, "RPUSH q a");
-        _cluster.Pass(1_000);
+        _cluster.Pass(6_000);
         waiter.Replies.ShouldBe("");
 
-        _cluster.Pass(5_000);
+        Network.Loses = static (_, _, _) => false;
+        _cluster.Pass(2_000);
 
         waiter.Replies.ShouldBe("q a");
     }

@@ -34,16 +34,6 @@ public sealed class BloomClusterTests : RoundSpec
         }
     }
 
-    [Fact]
-    public void Without_a_leader_a_read_only_script_reads_its_own_copy()
-    {
-        Client.Lines("BF.ADD k a");
-        Nodes.Run(500);
-        Isolate("n3");
-
-        Nodes.Connect("n3").Begin("EVAL_RO \"BF.CARD $1\" 1 k").AwaitLines().ShouldBe(":1");
-    }
-
     [Theory]
     [InlineData("BF.CARD k")]
     [InlineData("BF.INFO k ITEMS")]

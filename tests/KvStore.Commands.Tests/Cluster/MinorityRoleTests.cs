@@ -1,14 +1,12 @@
 using KvStore.Commands.Tests.Consensus;
 using KvStore.Commands.Tests.Routing;
-using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Commands.Tests.Cluster;
 
-/// <summary>At protocol 21, n1 has led and is cut off. It must not look like a master to any client.</summary>
+/// <summary>n1 has led and is cut off. It must not look like a master to any client.</summary>
 public sealed class MinorityRoleTests : RoundSpec
 {
     public MinorityRoleTests()
-        : base(new() { NewestProtocol = ProtocolVersion.Terms })
     {
         foreach (var (i, host) in Nodes.Hosts.Index())
         {
@@ -17,10 +15,7 @@ public sealed class MinorityRoleTests : RoundSpec
             host.Replica.Administration.Gateway = $"n{i + 1}:6100";
         }
         Nodes.Run(1_000);
-        // Its incarnation changes when its stream ends.
-        var cutOff = Nodes["n1"].Replica;
-        var others = Nodes.Net.Replicas.Where(other => other != cutOff).Select(static r => r.Incarnation).ToList();
-        Nodes.Net.Loses = (from, to, _) => others.Contains(from) != others.Contains(to);
+        Isolate("n1");
         Nodes.Run(3_000);
     }
 
@@ -45,7 +40,8 @@ public sealed class MinorityRoleTests : RoundSpec
 
         client.Lines("GET k").ShouldBe(
             "ERR READONLY no majority: this node reaches 1 of 3 voters, and needs 2 (not reachable: n2, n3); "
-            + "not applied. Use another node, or start the missing ones. CONSISTENCY one uses this node's own data.");
+            + "not applied. Use another node, or start the missing ones. CONSISTENCY one uses this node's own data, "
+            + "as all commands do with kv.consistency.without-majority = serve.");
 
         client.Session.Closing.ShouldBeFalse();
         client.Lines("CONSISTENCY one", "GET k").ShouldBe("OK (nil)");

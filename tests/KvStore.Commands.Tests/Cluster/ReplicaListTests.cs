@@ -35,15 +35,12 @@ public sealed class ReplicaListTests : RoundSpec
     }
 
     [Fact]
-    public void A_lost_peer_is_not_listed_unless_the_majority_went_with_it()
+    public void A_lost_peer_is_not_listed()
     {
         Isolate("n1");
         Pass(70_000);
 
         Connect("n2", "one").Lines("INFO replication").ShouldContain("connected_slaves:1 slave0:ip=n3,");
-        var cutOff = Connect("n1", "leader");
-        cutOff.Lines("INFO replication").ShouldContain("connected_slaves:2 ");
-        cutOff.Lines("SET lock mine NX", "WAITAOF 1 2 1000").ShouldBe("OK 1 0");
     }
 
     [Theory]

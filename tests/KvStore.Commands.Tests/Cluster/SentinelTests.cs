@@ -1,27 +1,7 @@
-using KvStore.Commands.Tests.Consensus;
-using KvStore.Commands.Tests.Routing;
-using KvStore.Serving.Messaging;
-
 namespace KvStore.Commands.Tests.Cluster;
 
-public sealed class SentinelTests : RoundSpec
+public sealed class SentinelTests : SentinelSpec
 {
-    private const string Address = "SENTINEL get-master-addr-by-name shop";
-
-    private readonly Dictionary<TestHost, SentinelEvents> _events = [];
-
-    public SentinelTests()
-    {
-        foreach (var (i, host) in Nodes.Hosts.Index())
-        {
-            var view = host.Store.Parts.Sentinel;
-            (view.IsEnabled, view.MasterName) = (true, "shop");
-            host.Replica.Administration.Gateway = $"n{i + 1}:6100";
-            _events[host] = new(view, host.Store.Channels.Subscriptions);
-        }
-        Pass(1_000);
-    }
-
     [Fact]
     public void Sentinel_names_the_leader_and_after_its_death_the_next()
     {
@@ -40,15 +20,14 @@ public sealed class SentinelTests : RoundSpec
     }
 
     [Fact]
-    public void A_follower_that_is_cut_off_leads_itself_but_announces_no_switch()
+    public void A_follower_that_is_cut_off_names_no_master_and_announces_no_switch()
     {
         var listener = Listen("n3", "SUBSCRIBE +switch-master");
         Isolate("n3");
         Pass(5_000);
 
-        Nodes["n3"].Replica.Leadership.IsLeading.ShouldBeTrue();
-        Sentinel("n3").Lines(Address).ShouldBe("n1 6100");
-        Sentinel("n3").Lines("SENTINEL ckquorum shop").ShouldContain("NOQUORUM 1 usable");
+        Sentinel("n3").Lines(Address).ShouldContain("IDONTKNOW");
+        Sentinel("n3").Lines("SENTINEL FAILOVER shop").ShouldContain("IDONTKNOW");
         Heal();
         Pass(2_000);
         listener.TakePushes().ShouldBeEmpty();
@@ -100,15 +79,6 @@ public sealed class SentinelTests : RoundSpec
     }
 
     [Fact]
-    public void FAILOVER_is_refused_where_the_leader_is_already_lost()
-    {
-        Isolate("n3");
-        Pass(3_000);
-
-        Sentinel("n3").Lines("SENTINEL FAILOVER shop").ShouldContain("INPROG");
-    }
-
-    [Fact]
     public void A_node_that_loads_answers_as_a_sentinel()
     {
         var sentinel = Sentinel("n3");
@@ -134,31 +104,5 @@ public sealed class SentinelTests : RoundSpec
         sentinel.Lines("INFO sentinel").ShouldEndWith("name=shop,status=ok,address=n1:6100,slaves=2,sentinels=3");
         Client.Lines("INFO all").ShouldNotContain("sentinel_masters");
         sentinel.Lines("SET k v").ShouldBe("OK");
-    }
-
-    private TestClient Sentinel(string node)
-    {
-        var client = Nodes.Connect(node);
-        client.Session.SentinelOffset = 20_000;
-        return client;
-    }
-
-    private TestClient Listen(string node, string subscription)
-    {
-        var client = Sentinel(node);
-        client.Resp(subscription).ShouldEndWith(":1");
-        return client;
-    }
-
-    // Looks for events after every message, so that a passing state would be announced.
-    private void Pass(long ms)
-    {
-        var endMs = Nodes.Net.NowMs + ms;
-        Nodes.RunUntil(() =>
-        {
-            foreach (var host in Nodes.Hosts)
-                _events[host].Tick();
-            return Nodes.Net.NowMs >= endMs;
-        });
     }
 }

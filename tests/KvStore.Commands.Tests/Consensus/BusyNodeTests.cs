@@ -46,7 +46,8 @@ public sealed class BusyNodeTests : RoundSpec
         ProposeOnly(client, "INCR n");
         KeepBusy(Nodes, "n2", seconds: 3);
         Isolate("n1");
-        Nodes.Run(2_500);
+        // It takes a new incarnation, and outwaits the lease of its former link.
+        Nodes.Run(2_700);
 
         client.IsWaiting.ShouldBeFalse();
     }

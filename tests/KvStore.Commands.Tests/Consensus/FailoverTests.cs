@@ -36,7 +36,7 @@ public sealed class FailoverTests : RoundSpec
         Nodes.Net.Loses = static (_, _, message) => message is Mutations or Promise;
         Connect("n1").Lines("SET n 5").ShouldBe("OK");
         Nodes.Net.Crash(Nodes["n1"].Replica);
-        Nodes.RunUntil(() => Nodes["n2"].Replica.Leadership.IsLeading);
+        Nodes.RunUntil(() => Nodes["n2"].Replica.Leadership.IsClaiming);
         weak.Begin("INCR n");
         Nodes.Run(100);
         Heal();
@@ -131,14 +131,15 @@ public sealed class FailoverTests : RoundSpec
     [Fact]
     public void A_leader_whose_round_was_overtaken_does_not_send_its_replies()
     {
-        Nodes.Net.TurnCopiesOff();
         var own = Connect("n1");
         Isolate("n1");
         own.Begin("INCR n");
         Connect("n2").Lines("INCR n").ShouldBe("1");
         Heal();
 
-        own.AwaitLines().ShouldBe("2");
+        // A receipt would name its former incarnation, so it cannot ask the next leader.
+        own.AwaitLines().ShouldStartWith("ERR TIMEOUT");
+        own.Lines("GET n").ShouldBe("1");
     }
 
     [Fact]

@@ -46,9 +46,5 @@ public abstract class RoundSpec : IDisposable
 
     private protected void Heal() => Nodes.Net.Loses = static (_, _, _) => false;
 
-    private protected void Isolate(string node)
-    {
-        var isolated = Nodes[node].Replica.Incarnation;
-        Nodes.Net.Loses = (from, to, _) => (from == isolated) != (to == isolated);
-    }
+    private protected void Isolate(string node) => Nodes.Net.Split(Nodes[node].Replica);
 }

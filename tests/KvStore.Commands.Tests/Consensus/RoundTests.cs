@@ -194,13 +194,14 @@ public sealed class RoundTests : RoundSpec
     }
 
     [Fact]
-    public void A_minority_refuses_and_goes_on_at_the_lower_levels()
+    public void A_minority_refuses_and_goes_on_at_level_one()
     {
         Isolate("n3");
         Nodes.Run(3_000);
 
-        Client.Lines("SET k 1", "GET k").ShouldMatch("^(ERR NOQUORUM needed replies from 2 of 3 voters, got: n3; not applied ?){2}$");
-        Nodes.Connect("n3").Lines("INCR n", "GET k").ShouldBe("1 (nil)");
+        Client.Lines("SET k 1", "GET k").ShouldMatch(
+            "^(ERR NOQUORUM needed replies from 2 of 3 voters, got: n3; not applied ?){2}$");
+        Connect("n3", "one").Lines("INCR n", "GET k").ShouldBe("1 (nil)");
     }
 
     [Fact]

@@ -116,8 +116,8 @@ public sealed class ForwardedCommandTests : IDisposable
         cluster.DeliverFirst<Mutations>(Follower.Replica);
         cluster.Loses = static (_, _, _) => false;
 
-        cluster.Turn(Follower.Replica, _ => Follower.Resume().ShouldBeEmpty());
-        _nodes.Send(Follower, "").ShouldBe("1\n1\n\n");
+        cluster.Turn(Follower.Replica, _ => Follower.Resume().ShouldBe("(nil)\n(nil)\n\n"));
+        _nodes.Lines(Follower, "MGET a b").ShouldBe("1 1");
     }
 
     [Fact]
@@ -185,25 +185,25 @@ public sealed class ForwardedCommandTests : IDisposable
     }
 
     [Fact]
-    public void Commands_in_flight_when_the_leader_dies_get_an_error_each_and_the_next_one_runs()
+    public void Commands_in_flight_when_the_leader_dies_run_once_at_the_next()
     {
         _nodes.Cluster.TurnCopiesOff();
         _nodes.Lines(_nodes.Other, "INCR linked");
         _nodes.Cluster.Crash(Leader.Replica);
 
-        var replies = _nodes.Send(_nodes.Other, "INCR a\nGETEX a\nSETNX c 1\nINCR b\nPING\nINCR a\n").Split('\n');
-        replies[..4].ShouldAllBe(static r => r.StartsWith("ERR TIMEOUT ") && r.EndsWith("may have been applied"));
-        replies[4..].ShouldBe(["PONG", "1", ""]);
+        _nodes.Lines(_nodes.Other, "INCR a", "GETEX a", "SETNX c 1", "INCR b", "PING", "INCR a")
+            .ShouldBe("1 1 1 1 PONG 2");
     }
 
     [Fact]
     public void A_transaction_with_an_unknown_outcome_is_not_reported_as_discarded()
     {
-        _nodes.Cluster.TurnCopiesOff();
         _nodes.Lines(Follower, "INCR linked");
-        _nodes.Cluster.Crash(Leader.Replica);
+        _nodes.Cluster.Split(Follower.Replica);
 
         _nodes.Lines(Follower, "MULTI", "INCR a", "EXEC").ShouldStartWith("OK QUEUED ERR TIMEOUT");
+        _nodes.Cluster.Split();
+        _nodes.Cluster.Run(2_000);
         _nodes.Lines(Follower, "INCR a").ShouldBe("1");
     }
 

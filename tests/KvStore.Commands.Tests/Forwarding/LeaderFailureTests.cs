@@ -67,19 +67,18 @@ public sealed class LeaderFailureTests : IDisposable
         _nodes.Net.Loses = static (_, _, message) => message is Mutations or TransferChunk;
         _nodes.Connect("n1").Lines("SET k 1");
         _nodes.Connect("n3").Lines("CONSISTENCY READ leader", "GET k").ShouldStartWith("OK ERR NOLEADER");
-        _client.Lines("WATCH k", "GET k").ShouldMatch(@"^ERR NOLEADER .* \(nil\)$");
+        _client.Lines("WATCH k", "GET k").ShouldMatch("^(ERR NOLEADER [^E]*){2}$");
 
         _nodes.Net.Loses = static (_, _, _) => false;
         _client.Lines("MULTI", "SET k 2", "EXEC").ShouldBe("OK QUEUED (nil)");
     }
 
     [Fact]
-    public void A_transaction_that_only_publishes_is_not_sent_again()
+    public void A_transaction_that_only_publishes_does_not_run_at_a_leader_without_its_watch()
     {
-        _nodes.Net.TurnCopiesOff();
         _client.Lines("WATCH k");
         _nodes.Net.Crash(_nodes["n1"].Replica);
-        _client.Lines("MULTI", "PUBLISH c m", "EXEC").ShouldStartWith("OK QUEUED ERR TIMEOUT");
+        _client.Lines("MULTI", "PUBLISH c m", "EXEC").ShouldBe("OK QUEUED (nil)");
     }
 
     [Fact]
@@ -92,14 +91,17 @@ public sealed class LeaderFailureTests : IDisposable
     }
 
     [Fact]
-    public void A_write_whose_mutation_is_lost_with_the_leader_is_not_acknowledged()
+    public void A_write_whose_mutation_is_lost_with_the_leader_is_acknowledged_only_by_the_next()
     {
         _nodes.Net.TurnCopiesOff();
         _nodes.Net.Loses = static (_, _, message) => message is Mutations;
         _client.Begin("INCR n");
         _nodes.Run(100);
+        _client.IsWaiting.ShouldBeTrue();
         _nodes.Net.Crash(_nodes["n1"].Replica);
-        _client.AwaitLines().ShouldStartWith("ERR TIMEOUT the leader failed");
+        _nodes.Net.Loses = static (_, _, _) => false;
+        _client.AwaitLines().ShouldBe("1");
+        _nodes.Connect("n2").Lines("GET n").ShouldBe("1");
     }
 
     [Fact]

@@ -152,7 +152,7 @@ public sealed class DefaultLevelTests : IDisposable
         {
             client.Lines("INCR n", $"SET k {count}", "GET k").ShouldBe($"{count} OK {count}");
             if (count % 2 == 0)
-                _nodes.Tick();
+                _nodes.Run(100);
         }
 
         _nodes["n3"].Replica.Leadership.IsLeading.ShouldBeTrue();
@@ -161,10 +161,10 @@ public sealed class DefaultLevelTests : IDisposable
     [Fact]
     public void A_leader_that_hands_over_within_a_pipeline_forwards_the_rest()
     {
-        _nodes.Net.TurnCopiesOff();
         _nodes.Connect("n1").Lines("SET a 1", "KVCLUSTER LEADER n2", "SET b 2").ShouldBe("OK OK OK");
 
-        (_nodes["n1"].Replica.Status.LastNumber, _nodes["n2"].Replica.Status.LastNumber).ShouldBe((1, 1));
+        // A forwarded write has a receipt.
+        (_nodes["n1"].Replica.Status.LastNumber, _nodes["n2"].Replica.Status.LastNumber).ShouldBe((1, 2));
     }
 
     [Fact]

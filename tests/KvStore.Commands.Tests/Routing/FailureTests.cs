@@ -38,6 +38,7 @@ public sealed class FailureTests : RoutingSpec
     [Fact]
     public void A_connection_reads_its_own_write_on_the_next_node_when_its_host_stops()
     {
+        Client.Lines("CONSISTENCY one");
         var host = HostOfClient();
         Groups.Delays = static (_, message) => message is Mutations or BackfillRequest;
         Client.Lines($"SET {Far} mine").ShouldBe("OK");
@@ -97,6 +98,8 @@ public sealed class FailureTests : RoutingSpec
         Client.Lines("CONSISTENCY linearizable", $"SET {Far} 0").ShouldBe("OK OK");
         // The second group has a term and proposes its part. The first gets no term.
         Groups.Net.Loses = static (_, _, message) => message is Accepted or Promise;
+        Groups["g1-1"].Turn(() => Groups["g1-1"].Replica.Leadership.MoveTo("g1-2").ShouldBeNull());
+        Groups.Run(300);
         Client.Lines(isFirst ? $"MSET {Far} 1 {Near} 1" : $"MSET {Near} 1 {Far} 1").ShouldStartWith("ERR TIMEOUT");
 
         Groups.Net.Loses = static (_, _, _) => false;

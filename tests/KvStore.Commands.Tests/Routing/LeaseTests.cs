@@ -42,9 +42,11 @@ public sealed class LeaseTests : RoutingSpec
     [Fact]
     public void A_write_on_a_link_that_never_had_a_lease_goes_to_another_node()
     {
-        Client.Begin($"SET {Far} 1");
-        var node = Groups.Net.UnderWay.FindLast(static sent => sent.Message is LinkSegment).To;
-        Groups.Net.Crash(Groups.Hosts.Single(host => host.Replica.Incarnation == node).Replica);
-        Client.AwaitLines().ShouldBe("OK");
+        // The other two are a majority.
+        using var groups = new TestGroups(replicas: 3);
+        var client = groups.Connect("g1-2").Begin($"SET {groups.KeyOf("g2")} 1");
+        var node = groups.Net.UnderWay.FindLast(static sent => sent.Message is LinkSegment).To;
+        groups.Net.Crash(groups.Hosts.Single(host => host.Replica.Incarnation == node).Replica);
+        client.AwaitLines().ShouldBe("OK");
     }
 }

@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.Context;
 using KvStore.Serving.Pipeline;
 
 namespace KvStore.Commands.Tests.Routing;
@@ -10,7 +11,10 @@ public sealed class ReplicaMinimumTests : IDisposable
     private const string Aborted = "ERR EXECABORT Transaction discarded because of previous errors.";
     private const string RefusedAtExec = "ERR EXECABORT Transaction discarded because of: " + ReplicaMinimum.Refusal;
 
-    private readonly TestGroups _nodes = TestGroups.OfDefaultGroup("n1", "n2", "n3");
+    // Otherwise a node that is cut off refuses all commands anyway.
+    private readonly TestGroups _nodes =
+        TestGroups.OfDefaultGroup(new ReplicaSettings { ServesWithoutMajority = true }, "n1", "n2", "n3");
+
     private readonly TestClient _atLeader;
 
     public ReplicaMinimumTests()
@@ -26,6 +30,8 @@ public sealed class ReplicaMinimumTests : IDisposable
     [Fact]
     public void A_leader_that_is_cut_off_acknowledges_no_write_after_the_lag()
     {
+        // At level leader, it stops sooner.
+        _atLeader.Lines("CONSISTENCY one");
         Isolate("n1");
         var cutMs = _nodes.Net.NowMs;
 
@@ -58,6 +64,8 @@ public sealed class ReplicaMinimumTests : IDisposable
     public void A_transaction_that_writes_is_discarded_and_one_that_reads_runs()
     {
         CutOffFor("n1", LagMs);
+        // Only a node that will run the transaction can refuse to queue.
+        _atLeader.Lines("CONSISTENCY one");
 
         _atLeader.Lines("MULTI", "GET k", "SET k 2", "GET k", "EXEC")
             .ShouldBe($"OK QUEUED {Refused} QUEUED {Aborted}");
@@ -205,11 +213,7 @@ public sealed class ReplicaMinimumTests : IDisposable
         _nodes.Run(ms);
     }
 
-    private void Isolate(string node)
-    {
-        var alone = _nodes[node].Replica.Incarnation;
-        _nodes.Net.Loses = (from, to, _) => from == alone || to == alone;
-    }
+    private void Isolate(string node) => _nodes.Net.Split(_nodes[node].Replica);
 
     private void Cut(params string[] pair)
     {

@@ -82,7 +82,6 @@ public sealed class ConsumerTimeTests : IDisposable
     [Fact]
     public void A_consumer_that_keeps_polling_writes_once_a_second()
     {
-        _nodes.Net.TurnCopiesOff();
         var (startMs, first) = (_nodes.Net.NowMs, _nodes.Cluster["n1"].Status.LastNumber);
 
         while (_nodes.Net.NowMs < startMs + 5_000)
@@ -92,7 +91,8 @@ public sealed class ConsumerTimeTests : IDisposable
             (_nodes.Net.NowMs - Times().SeenAtMs).ShouldBeLessThanOrEqualTo(1_100);
         }
 
-        (_nodes.Cluster["n1"].Status.LastNumber - first).ShouldBeInRange(5, 6);
+        // Each write has a receipt.
+        (_nodes.Cluster["n1"].Status.LastNumber - first).ShouldBeInRange(2 * 5, 2 * 6);
     }
 
     [Fact]

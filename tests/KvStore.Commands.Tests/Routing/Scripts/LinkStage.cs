@@ -7,8 +7,8 @@ using KvStore.Serving.Forwarding.Links;
 namespace KvStore.Commands.Tests.Routing.Scripts;
 
 /// <summary>
-/// Runs the commands of a script, and prints the frames of links, mutations and clients' replies. Heartbeats and
-/// repeated segments are left out.
+/// Runs the commands of a script, and prints the frames of links, mutations and clients' replies. Heartbeats, repeated
+/// segments and the positions in the log of consensus are left out.
 /// <code>
 /// start one-group | two-groups    n1 to n3, or g1-1, g1-2, g2-1 and g2-2; the first of each group leads
 /// NODE: COMMAND [; COMMAND]       a pipeline on a new connection
@@ -72,14 +72,18 @@ internal sealed class LinkStage : IDisposable
             LinkSegment { Number: > 0 } segment when _printed.Add((segment.Address, segment.Number)) =>
                 string.Join(", ", FramesOf(segment)),
             LinkReset => "reset",
-            Mutations mutations when from != to => $"mutations {mutations.First}-{mutations.Last}"
-                + string.Concat(mutations.Dependencies.Select(mark => $" after {_names[mark.Key]}:{mark.Value.Number}")),
+            Mutations mutations when from != to && !_names.ContainsKey(mutations.Origin) => "record of its term",
+            Mutations mutations when from != to =>
+                $"mutations {mutations.First}-{mutations.Last}{Marks(mutations.Dependencies, " after ")}",
             _ => null,
         };
         if (text is not null)
             _output.Append($"{_names[from]} -> {_names[to]}: {text}{(isLost ? " (lost)" : "")}\n");
         return isLost;
     }
+
+    private string Marks(VersionVector vector, string prefix) => string.Concat(vector
+        .Where(mark => _names.ContainsKey(mark.Key)).Select(mark => $"{prefix}{_names[mark.Key]}:{mark.Value.Number}"));
 
     private List<string> FramesOf(LinkSegment segment)
     {
@@ -93,8 +97,7 @@ internal sealed class LinkStage : IDisposable
             {
                 FrameKind.Run => $"Run {(RequestFlags)from.Byte() & ~RequestFlags.Resp3}",
                 FrameKind.Reply => $"Reply {(RunOutcome)from.Byte()}",
-                FrameKind.Position => "Position" + string.Concat(
-                    from.Vector().Concat(from.Vector()).Select(mark => $" {_names[mark.Key]}:{mark.Value.Number}")),
+                FrameKind.Position => $"Position{Marks(from.Vector(), " ")}{Marks(from.Vector(), " ")}",
                 _ => $"{kind}",
             });
         }
