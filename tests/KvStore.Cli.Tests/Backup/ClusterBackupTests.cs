@@ -17,8 +17,7 @@ public sealed class ClusterBackupTests : IDisposable
     public async Task A_backup_warns_if_its_node_is_cut_off(string cutOff, int sinceMs, bool warns)
     {
         using var cluster = new FakeCluster("g1-1", "g1-2", "g1-3");
-        var id = cluster[cutOff].Replica.Incarnation;
-        cluster.Net.Loses = (from, to, _) => from == id || to == id;
+        cluster.Net.Split(cluster[cutOff].Replica);
         cluster.Pass(sinceMs + 100);
 
         await RunAsync(cluster, $"backup {_folder} --exact --json");
