@@ -29,14 +29,18 @@ internal sealed class Deposition(
         context.Term?.Leader == context.Identity.Incarnation && context.NeedsMajority && peers.Health.HasLostMajority;
 
     /// <summary>Takes the boundaries of the peers' last statuses, and acts on them.</summary>
-    public void Review()
+    /// <param name="admitted">A registry that this replica is about to merge; null for none.</param>
+    public void Review(RegistryUpdate? admitted = null)
     {
         if (context.Stage.IsRecovering)
             return;
         foreach (var peer in peers.All)
         {
-            if (peer.Status is { } status && !peers.HasDivergentHistory(peer))
-                Adopt(status);
+            if (peer.Status is not { } status || peers.HasDivergentHistory(peer))
+                continue;
+            Adopt(status);
+            if (status.Term is { } record && IsOfThisHistory(status, admitted))
+                Boundaries.Adopt(record);
         }
         // It has left the election, and a proposal would keep it from loading.
         if (!context.Stage.IsServing)
@@ -73,8 +77,18 @@ internal sealed class Deposition(
     {
         foreach (var boundary in status.Boundaries.Where(static b => !Boundaries.IsProposal(b)))
             Boundaries.Merge(boundary);
-        if (status.Term is { } record)
-            Boundaries.Adopt(record);
+    }
+
+    // The boundaries of a fork would drop acknowledged writes. Registries merge only where no fork was found, and a
+    // replica without data may be between the two sides.
+    private bool IsOfThisHistory(ReplicaStatus status, RegistryUpdate? admitted)
+    {
+        if (!status.Complete)
+            return false;
+        if (status.Registry == peers.Registry.Hash)
+            return true;
+        return context.Stage.HasHistory && admitted is not null
+            && (status.Replica == admitted.Replica || status.Registry == admitted.Registry.Hash);
     }
 
     private void Heed(Boundary boundary)

@@ -121,6 +121,7 @@ internal sealed class ReplicaLife
 
     public void OnRegistry(RegistryUpdate update, Upgrades upgrades)
     {
+        ReviewBoundaries(update);
         // Logged before the registry, after which a restart could not tell any more.
         if (_quorum.Electorate.IsLossShownBy(update.Registry))
         {
@@ -170,6 +171,14 @@ internal sealed class ReplicaLife
         Bootstrap.Load();
     }
 
+    private void ReviewBoundaries(RegistryUpdate? admitted)
+    {
+        _deposition.Review(admitted);
+        // A boundary may have made it another incarnation, which would refuse writes until the next tick.
+        if (_context.Stage.IsServing && !_peers.Registrations.HasRegistered)
+            Registrar.EnsureRegistered();
+    }
+
     // False if the status is outdated, of no peer, or of one with another history.
     private bool TryNote(ReplicaStatus status)
     {
@@ -195,10 +204,7 @@ internal sealed class ReplicaLife
             return false;
         }
         _board.AnswerIfOutdated(status);
-        _deposition.Review();
-        // A boundary may have made it another incarnation, which would refuse writes until the next tick.
-        if (_context.Stage.IsServing && !_peers.Registrations.HasRegistered)
-            Registrar.EnsureRegistered();
+        ReviewBoundaries(admitted: null);
         NoteMissed(peer, status);
         if (_context.Stage.IsServing && hasBegun)
             peer.Sync.Schedule(SyncSessionReason.Returned);

@@ -98,6 +98,13 @@ internal sealed class Boundaries(ReplicaContext context, Dictionary<IncarnationI
         return true;
     }
 
+    /// <summary>A rebuild may leave a fork, whose record could have a higher number than the kept history.</summary>
+    public void ForgetRecord()
+    {
+        (context.Term, _expected, Changes) = (null, null, Changes + 1);
+        SetLimits();
+    }
+
     public void Expect(ExpectedLimit? limit)
     {
         if (_expected == limit)

@@ -110,6 +110,7 @@ internal sealed class ReplicaRecovery(
                 if (!identity.BeginsRebuild)
                     break;
                 returns.Rebuild.ForgetClaims();
+                stream.Origins.Boundaries.ForgetRecord();
                 context.Stage.Rebuild();
                 break;
             case HeldWritesItem page:

@@ -94,6 +94,7 @@ internal sealed class Rebuild(
     {
         BeginIncarnation();
         ForgetClaims();
+        stream.Origins.Boundaries.ForgetRecord();
         context.Identity.ReplicaId = ReplicaId.Of(context.Identity.Incarnation);
         peers.Registrations.Donor = ReplicaId.None;
         // This is logged before any promise of the new identity, or a restart would serve the old contents under it.

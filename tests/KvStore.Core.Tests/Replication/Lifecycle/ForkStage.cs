@@ -16,6 +16,7 @@ internal sealed class ForkStage : IDisposable
         _stage = ConsensusStage.WithTerm(settings: new() { LeastVoters = 3, ForgetAfterMs = forgetAfterMs });
         var copy = Cluster.Written(_stage.N2).ToList();
         Cluster.Kill(_stage.N3);
+        Cluster.Turn(_stage.N1, static r => ReplicaCluster.Set(r, "plain", "left"));
         Left = [_stage.N1, Commit(_stage.N1, "left", 5, "n4", forgetAfterMs)];
         Cluster.RestoreCopy(_stage.N2.Incarnation, copy);
         Right = [Cluster.StartAgain(_stage.N3.Incarnation), Cluster.StartAgain(_stage.N2.Incarnation)];

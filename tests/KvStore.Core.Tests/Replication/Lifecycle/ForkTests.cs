@@ -24,6 +24,19 @@ public sealed class ForkTests
     }
 
     [Fact]
+    public void A_boundary_of_the_other_history_drops_no_write()
+    {
+        using var stage = new ForkStage();
+        stage.Meet();
+        stage.Left.ShouldAllBe(static r => r.Status.Counters.Truncated == 0);
+
+        stage.Keep(stage.Left[0]);
+
+        stage.ShouldSettleOn("left");
+        stage.Cluster.Replicas.ShouldAllBe(static r => ReplicaCluster.Get(r, "plain") == "left");
+    }
+
+    [Fact]
     public void No_registry_is_merged_before_the_terms_of_its_sender_have_come()
     {
         using var stage = new ForkStage();
