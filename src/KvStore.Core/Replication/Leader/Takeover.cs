@@ -64,6 +64,9 @@ internal sealed class Takeover(ReplicaContext context, Peers peers, Causality ca
         // A key that had expired here when its renewal arrived looks absent until a session brings its value.
         if (waitedMs < times.PatienceMs && live.Exists(scheduler.MayFetchMissing))
             return false;
+        // It gets no term without such a value, so a peer that may have it must be able to take over.
+        if (context.NeedsMajority && waitedMs >= times.PatienceMs + times.TimeoutMs)
+            ahead.AddRange(live.Where(scheduler.MayFetchMissing));
         // Commands must not wait for ever. The missing writes merge when they arrive.
         if (waitedMs >= context.Settings.SilenceMs)
             return true;

@@ -55,13 +55,14 @@ public sealed class ElectionTests : IDisposable
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(2)]
-    public void A_replica_that_is_cut_off_leads_itself_and_steps_down_when_it_returns(int index)
+    public void A_replica_that_is_cut_off_claims_the_role_in_vain_and_follows_when_it_returns(int index)
     {
         var alone = _cluster.Replicas[index];
         var other = alone == _n1 ? _n2 : _n1;
         CutOff(alone);
         _cluster.Run(2_200);
-        Leaders().ShouldBe([alone, other], ignoreOrder: true);
+        alone.Leadership.IsClaiming.ShouldBeTrue();
+        Leaders().ShouldBe([other]);
 
         _cluster.Loses = static (_, _, _) => false;
         _cluster.Run(1_000);
@@ -70,13 +71,14 @@ public sealed class ElectionTests : IDisposable
     }
 
     [Fact]
-    public void Without_reach_reports_a_follower_that_alone_cannot_reach_the_leader_leads_itself()
+    public void Without_reach_reports_a_follower_that_alone_cannot_reach_the_leader_claims_the_role()
     {
         _cluster.Loses = (from, to, message) => (from, to) == (_n1.Incarnation, _n3.Incarnation)
             || (to, from) == (_n1.Incarnation, _n3.Incarnation) || message is ReachReport;
         _cluster.Run(6_500);
 
-        Leaders().ShouldBe([_n1, _n3]);
+        _n3.Leadership.IsClaiming.ShouldBeTrue();
+        Leaders().ShouldBe([_n1]);
     }
 
     [Fact]
@@ -152,14 +154,14 @@ public sealed class ElectionTests : IDisposable
     }
 
     [Fact]
-    public void A_successor_that_cannot_fetch_a_renewed_value_leads_without_it_in_the_end()
+    public void A_successor_that_cannot_fetch_a_renewed_value_gives_the_role_to_a_peer_that_has_it()
     {
         RenewTooLateFor(_n2);
         _cluster.Loses = (_, to, message) => message is TransferChunk && to == _n2.Incarnation;
         _cluster.Turn(_n1, static r => r.Leadership.MoveTo("n2"));
-        _cluster.Run(4_500);
+        _cluster.Run(5_000);
 
-        Leaders().ShouldBe([_n2]);
+        ReplicaCluster.Get(Leaders().ShouldHaveSingleItem(), "lock").ShouldBe("mine");
     }
 
     [Fact]
@@ -265,10 +267,8 @@ public sealed class ElectionTests : IDisposable
     [Fact]
     public void A_leader_that_was_paused_waits_for_a_member_that_it_had_no_time_to_hear()
     {
-        _cluster.Kill(_n2);
-        _cluster.Kill(_n3);
         _cluster.Turn(_n1, static r => r.MemberUp("new"));
-        RunWithout(_n1, 3_000);
+        _cluster.NowMs += 3_000;
         _cluster.Run(1_500);
         Leaders().ShouldBeEmpty();
 
