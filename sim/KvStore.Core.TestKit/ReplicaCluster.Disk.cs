@@ -92,6 +92,8 @@ internal sealed partial class ReplicaCluster
             Items.Add(item);
             if (item is RebuildItem or IdentityItem { BeginsRebuild: true })
                 Reported = VersionVector.Empty;
+            if (item is TruncationItem { IsLast: true, Origin: var dropped })
+                Reported = new(Reported.Where(mark => mark.Key != dropped));
         }
     }
 }

@@ -171,6 +171,9 @@ internal sealed partial class ChaosRun
 
     private void Note(Mutations message)
     {
+        // Consensus writes no key here. A large entry is not published, and two leaders may publish the same.
+        if (_cluster.Replicas.Any(r => r.Quorum.Sequencer.Origin == message.Origin))
+            return;
         if (!_published.TryGetValue(message.Origin, out var written))
             _published.Add(message.Origin, written = []);
         Invariant.Holds(
