@@ -16,7 +16,7 @@ internal sealed partial class ScriptStage : IDisposable
         new(0, new ReplicaSettings { MessageBytes = 1_024, BacklogBytes = 2_048, Durable = true });
     private readonly List<Replica> _named = [];
     private readonly List<(IncarnationId Id, Replica Replica)> _ids = [];
-    private readonly HashSet<IncarnationId> _cutOff = [];
+    private readonly HashSet<Replica?> _cutOff = [];
 
     public void Do(string[] words, StringBuilder output)
     {
@@ -223,6 +223,7 @@ internal sealed partial class ScriptStage : IDisposable
         TransferRequest { Step: TransferStep.Wanted } m => $"asks for {m.Wanted.Count} entries of partition {m.Last}",
         TransferRequest m =>
             $"asks for {m.Slots.Count} slots of partition {m.Last}{(m.Cursor < 64 ? "" : ", next chunk")}",
+        TermHistory => "the starts of its terms",
         RepairInvite => "holds what you lack",
         Prepare => "asks for a promise",
         Promise m => m.Tail is { } tail ? $"promises, and has the tail {Describe(tail.Entry)}" : "promises",
@@ -256,8 +257,9 @@ internal sealed partial class ScriptStage : IDisposable
     /// <summary>It and the others judge each other dead; what is sent between them is lost.</summary>
     private void CutOff(Replica lost)
     {
-        _cutOff.Add(lost.Incarnation);
-        _cluster.Loses = (from, to, _) => from != to && (_cutOff.Contains(from) || _cutOff.Contains(to));
+        _cutOff.Add(lost);
+        _cluster.Loses = (from, to, _) =>
+            from != to && (_cutOff.Contains(_cluster.ProcessOf(from)) || _cutOff.Contains(_cluster.ProcessOf(to)));
         foreach (var other in _cluster.Replicas.Where(r => r != lost).ToList())
         {
             _cluster.Turn(other, r => r.MemberRemoved(lost.Member));

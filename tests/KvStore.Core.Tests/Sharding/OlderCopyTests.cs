@@ -26,7 +26,8 @@ public sealed class OlderCopyTests
         if (restartsAgain)
             cluster.Crash(restored)();
 
-        cluster.RunUntil(() => cluster.Of("g1").Any(static r => r.Leadership.IsLeading));
+        // Its group gets no leader, but the acceptor itself proposes a map, in order to count again.
+        cluster.RunUntil(() => cluster.Net.UnderWay.Exists(static sent => sent.Message is MapProposal));
         cluster.Cancel();
         cluster.Net.Run(5_000);
         cluster.Map.Epoch.ShouldBe(decided.Epoch - 1);

@@ -185,7 +185,7 @@ public sealed class SyncSessionTests
     public void What_lies_beyond_a_hole_reaches_all_and_the_hole_is_filled_when_its_origin_is_back()
     {
         using var cluster = ReplicaCluster.Filled(3, 10);
-        var (away, lucky, unlucky) = (cluster.Replicas[0], cluster.Replicas[1], cluster.Replicas[2]);
+        var (away, lucky, unlucky) = (cluster.Replicas[2], cluster.Replicas[1], cluster.Replicas[0]);
         var before = away.Status.LastNumber;
         cluster.Turn(away, static r => ReplicaCluster.Set(r, "lost", "to all"));
         cluster.UnderWay.Clear();

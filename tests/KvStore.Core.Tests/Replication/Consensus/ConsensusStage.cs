@@ -11,13 +11,13 @@ internal sealed class ConsensusStage : IDisposable
 {
     private readonly Replica[] _nodes;
 
-    public ConsensusStage(int nodes = 3, ReplicaSettings? settings = null)
+    public ConsensusStage(int nodes = 3, ReplicaSettings? settings = null, bool hasMajority = true)
     {
         Cluster = new ReplicaCluster(nodes, (settings ?? new ReplicaSettings()) with { Durable = true });
         _nodes = [.. Cluster.Replicas];
         Client = new QuorumClient(Cluster);
         Cluster.Run(10_000);
-        N1.Leadership.IsLeading.ShouldBeTrue();
+        (N1.Leadership.IsClaiming, N1.Leadership.IsLeading).ShouldBe((true, hasMajority));
     }
 
     public ReplicaCluster Cluster { get; }
@@ -65,10 +65,29 @@ internal sealed class ConsensusStage : IDisposable
     public List<string?> Values() => [.. Cluster.Replicas.Select(static r => ReplicaCluster.Get(r, "k"))];
 
     /// <summary>Loses the messages to and from a replica, and those that a rule names.</summary>
-    public void Isolate(Replica replica, Func<IncarnationId, PeerMessage, bool>? losesTo = null)
+    public void Isolate(Replica replica, Func<IncarnationId, PeerMessage, bool>? losesTo = null) =>
+        Cluster.Loses = (from, to, message) => Cluster.ProcessOf(from) == replica || Cluster.ProcessOf(to) == replica
+            || losesTo?.Invoke(to, message) == true;
+
+    /// <summary>Moves the role to a node, which then waits for promises. Its questions are lost so far.</summary>
+    public void Nominate(int number)
     {
-        var id = replica.Incarnation;
-        Cluster.Loses = (from, to, message) => from == id || to == id || losesTo?.Invoke(to, message) == true;
+        Cluster.Loses = static (_, _, message) => message is Prepare;
+        Cluster.Turn(N1, r => r.Leadership.MoveTo($"n{number}").ShouldBeNull());
+        Cluster.Run(200);
+        (this[number].Leadership.WantsTerm, this[number].Leadership.IsLeading).ShouldBe((true, false));
+    }
+
+    /// <summary>Runs until a claimant has repeated its question, and returns the promises that were sent.</summary>
+    public List<Promise> CollectPromises()
+    {
+        var promises = new List<Promise>();
+        for (var ticks = 0; ticks < 2; ticks++)
+        {
+            Cluster.Tick();
+            promises.AddRange(Cluster.DeliverSeen().OfType<Promise>());
+        }
+        return promises;
     }
 
     public void Heal(long runMs = 5_000)

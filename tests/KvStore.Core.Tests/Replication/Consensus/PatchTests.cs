@@ -102,6 +102,8 @@ public sealed class PatchTests : IDisposable
         Cluster.Run(500);
         round.State.ShouldBe(RoundState.Committed);
         Cluster.Kill(_stage.N1);
+        // A minority that has lost power would wait for n1.
+        _stage.Restart(2);
         _stage.Restart(3);
 
         _stage.Heal(15_000);

@@ -78,9 +78,7 @@ public sealed class ProposerTests
         stage.Isolate(stage.N1, static (_, message) => Replicates(message));
         stage.Propose(stage.N1, "lost");
         stage.Cluster.Run(3_000);
-        stage.Client.IsPrepared(stage.N2).ShouldBeFalse();
-        stage.Cluster.DeliverAll();
-        // n2 has committed the empty entry of its term, which is still a tail on n3.
+        // n2 has committed the record of its term, which is still a tail on n3.
         stage.Client.IsPrepared(stage.N2).ShouldBeTrue();
         stage.N3.Quorum.Sequencer.HasTail.ShouldBeTrue();
         stage.Cluster.Kill(stage.N2);
@@ -112,11 +110,12 @@ public sealed class ProposerTests
     public void A_term_begins_with_all_that_a_majority_has_applied()
     {
         using var stage = new ConsensusStage();
-        stage.Cluster.Loses = (_, to, message) => message is Mutations && to == stage.N1.Incarnation;
+        stage.Nominate(3);
+        stage.Cluster.Loses = (_, to, message) => message is Mutations && to == stage.N3.Incarnation;
         stage.Cluster.Turn(stage.N2, static r => ReplicaCluster.Set(r, "k", "v"));
         stage.Cluster.DeliverAll();
 
-        stage.Client.Get(stage.N1, "k").ShouldBe("v");
+        stage.Client.Get(stage.N3, "k").ShouldBe("v");
     }
 
     // The read repair of earlier releases stored what it had read without its number.
@@ -131,7 +130,7 @@ public sealed class ProposerTests
         stage.Cluster.Run(2_000);
         stage.Cluster.Turn(stage.N1, static r => r.Leadership.MoveTo("n1").ShouldBeNull());
         stage.Cluster.Run(1_000);
-        stage.N1.Leadership.IsLeading.ShouldBeTrue();
+        (stage.N1.Leadership.IsClaiming, stage.N1.Leadership.IsLeading).ShouldBe((true, false));
         stage.Heal(runMs: 0);
 
         stage.Client.Get(stage.N1, "k").ShouldBe("v");
@@ -183,13 +182,13 @@ public sealed class ProposerTests
     public void A_deposed_leader_neither_commits_nor_confirms_a_read(bool writes)
     {
         using var stage = WithTerm();
-        var deposed = stage.N1.Incarnation;
         stage.Isolate(stage.N1);
         var round = writes ? stage.Propose(stage.N1, "old") : stage.Read(stage.N1);
         stage.Cluster.Run(3_000);
         stage.Client.Set(stage.N2, "k", "new").ShouldBe("OK");
 
-        stage.Cluster.Loses = (from, to, message) => (from == deposed || to == deposed) && message is not QuorumMessage;
+        stage.Cluster.Loses = (from, to, message) =>
+            (from == stage.N1.Incarnation || to == stage.N1.Incarnation) && message is not QuorumMessage;
         stage.Cluster.Run(500);
         round.State.ShouldBe(RoundState.InDoubt);
         stage.Heal();
@@ -242,9 +241,21 @@ public sealed class ProposerTests
     }
 
     [Fact]
-    public void No_term_is_asked_for_until_a_command_needs_one()
+    public void The_term_of_the_election_serves_the_commands_of_all_nodes()
     {
         using var stage = new ConsensusStage();
+        var term = stage.N1.Quorum.Sequencer.Term;
+        stage.Cluster.Turn(stage.N1, static r => ReplicaCluster.Set(r, "k", "v"));
+
+        stage.Client.Append(stage.N2, "k", "1").ShouldBe("v1");
+        stage.Client.Append(stage.N3, "k", "2").ShouldBe("v12");
+        stage.N1.Quorum.Sequencer.Term.ShouldBe(term);
+    }
+
+    [Fact]
+    public void No_term_is_asked_for_until_a_command_needs_one()
+    {
+        using var stage = new ConsensusStage(settings: new() { NewestProtocol = ProtocolVersion.Oldest });
         stage.Cluster.Turn(stage.N1, static r => ReplicaCluster.Set(r, "k", "v"));
         stage.Cluster.Run(5_000);
         stage.N1.Quorum.Sequencer.Term.ShouldBe(VersionStamp.None);

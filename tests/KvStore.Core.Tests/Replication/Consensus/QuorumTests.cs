@@ -1,3 +1,4 @@
+using KvStore.Core.Replication;
 using KvStore.Core.Replication.Consensus;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Context;
@@ -44,13 +45,14 @@ public sealed class QuorumTests
     public void A_string_takes_the_place_of_the_hash_that_the_voters_have_whatever_their_clocks()
     {
         using var cluster = Formed(3);
-        var (ahead, setter) = (cluster.Replicas[2], cluster.Replicas[0]);
+        var (ahead, setter) = (cluster.Replicas[2], cluster.Replicas[1]);
         cluster.Turn(setter, static r => r.Writes.Set(new StorageKey(0, "k"u8, KeyType.Hash, "g"u8).ToArray(), "v"u8));
         cluster.DeliverAll();
         cluster.AheadMs[ahead] = 30_000;
         cluster.Loses = (_, to, message) => message is Mutations && to == setter.Incarnation;
         cluster.Turn(ahead, static r => r.Writes.Set(new StorageKey(0, "k"u8, KeyType.Hash, "f"u8).ToArray(), "v"u8));
         cluster.DeliverAll();
+        Elect(cluster, setter);
         new QuorumClient(cluster).Set(setter, "k", "string").ShouldBe("OK");
         cluster.Loses = static (_, _, _) => false;
         cluster.Run(5_000);
@@ -62,11 +64,12 @@ public sealed class QuorumTests
     public void A_hash_is_deleted_for_all_by_a_node_that_has_nothing_of_it()
     {
         using var cluster = Formed(3);
-        var (writer, deleter) = (cluster.Replicas[2], cluster.Replicas[0]);
+        var (writer, deleter) = (cluster.Replicas[2], cluster.Replicas[1]);
         cluster.AheadMs[writer] = 30_000;
         cluster.Loses = (_, to, message) => message is Mutations && to == deleter.Incarnation;
         cluster.Turn(writer, static r => r.Writes.Set(new StorageKey(0, "k"u8, KeyType.Hash, "f"u8).ToArray(), "v"u8));
         cluster.DeliverAll();
+        Elect(cluster, deleter);
         new QuorumClient(cluster).Delete(deleter, "k").ShouldBe("1");
         cluster.Loses = static (_, _, _) => false;
         cluster.Run(5_000);
@@ -100,16 +103,15 @@ public sealed class QuorumTests
     {
         using var cluster = Formed(3);
         var client = new QuorumClient(cluster);
-        var alone = cluster.Replicas[0];
+        var (alone, second) = (cluster.Replicas[0], cluster.Replicas[1]);
         cluster.Loses = (from, to, _) => from == alone.Incarnation || to == alone.Incarnation;
         foreach (var other in cluster.Replicas.Skip(1).ToList())
             cluster.Turn(alone, r => r.MemberUnreachable(other.Member));
+        cluster.Run(2_000);
         client.Set(alone, "k", "1").ShouldBe("NOQUORUM 2 of 3 voters, got: n1");
         ReplicaCluster.Get(alone, "k").ShouldBeNull();
-        client.Set(cluster.Replicas[1], "k", "2").ShouldBe("OK");
-        new QuorumClient(cluster, ConsistencyLevel.All)
-            .Get(cluster.Replicas[1], "k")
-            .ShouldStartWith("NOQUORUM 3 of 3");
+        client.Set(second, "k", "2").ShouldBe("OK");
+        new QuorumClient(cluster, ConsistencyLevel.All).Get(second, "k").ShouldStartWith("NOQUORUM 3 of 3");
     }
 
     [Fact]
@@ -217,6 +219,13 @@ public sealed class QuorumTests
         cluster.Loses = static (_, _, _) => false;
         cluster.Run(10_000);
         cluster.Replicas.ShouldAllBe(static r => r.Quorum.IsVoting);
+    }
+
+    private static void Elect(ReplicaCluster cluster, Replica successor)
+    {
+        cluster.Turn(successor, static r => r.Leadership.MoveTo(r.Administration.Settings.Name).ShouldBeNull());
+        cluster.Run(2_500);
+        successor.Leadership.IsLeading.ShouldBeTrue();
     }
 
     private static ReplicaCluster Formed(int nodes, bool isDurable = true)

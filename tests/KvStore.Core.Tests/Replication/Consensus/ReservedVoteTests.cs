@@ -69,7 +69,7 @@ public sealed class ReservedVoteTests
         var entry = stale.Status.Registry.Find(stage.Nodes[2].Status.ReplicaId)!;
         var registry = stale.Status.Registry.With(
             entry with { Forgotten = true, KeepsVote = true, Cutoff = new(1, entry.Incarnation) });
-        cluster.Turn(stale, r => r.Receive(new RegistryUpdate(stage.Nodes[0].Incarnation, registry)));
+        cluster.Turn(stale, r => r.Persistence.Restore(new RegistryItem(registry.Bytes)));
         stage.Heal();
 
         stage.Nodes[2].Status.Counters.Rebuilds.ShouldBe(1);

@@ -75,6 +75,7 @@ public sealed class UndecidedEntryTests
         stage.Propose(stage.N1, "v");
         SettleFor(stage, node: 2, 1_000);
         stage.Cluster.Kill(stage.N1);
+        stage.Heal(runMs: 0);
         var diedMs = stage.Cluster.NowMs;
 
         SettleFor(stage, node: 2, 3_000).ShouldBeGreaterThan(diedMs);

@@ -43,7 +43,7 @@ public sealed class VoterChangeTests
         RunUntil(cluster, () => cluster.Replicas.All(static r => r.Ready));
         cluster.Run(1_000);
         var (alone, other) = (cluster.Replicas[cutOff], cluster.Replicas[(cutOff + 1) % 3]);
-        Split(cluster, alone);
+        cluster.Split(alone);
         cluster.Run(2_000);
 
         new QuorumClient(cluster).Set(other, "k", "1").ShouldBe("OK");
@@ -61,7 +61,7 @@ public sealed class VoterChangeTests
         Change(cluster, first, null, "n4");
         cluster.Run(5_000);
         var client = new QuorumClient(cluster);
-        Split(cluster, first, second);
+        cluster.Split(first, second);
         client.Set(first, "k", "1").ShouldBe("OK");
 
         cluster.Crash(cluster.Replicas[victim]);
@@ -75,7 +75,7 @@ public sealed class VoterChangeTests
     {
         using var cluster = Formed(4);
         var (first, third) = (cluster.Replicas[0], cluster.Replicas[2]);
-        Split(cluster, first, cluster.Replicas[1]);
+        cluster.Split(first, cluster.Replicas[1]);
         Change(cluster, first, null, "n3");
         Change(cluster, third, null, "n1");
 
@@ -98,7 +98,7 @@ public sealed class VoterChangeTests
         cluster.Replicas.Count(static r => r.Quorum.IsVoting).ShouldBe(4);
 
         // n2, n4 and n5 are a majority of the five, and may acknowledge writes that n1 and n3 never see.
-        Split(cluster, first, behind);
+        cluster.Split(first, behind);
         Change(cluster, first, null, "n5");
         cluster.Run(30_000);
         (first.Quorum.IsVoting, behind.Quorum.IsVoting).ShouldBe((false, false));
@@ -109,7 +109,7 @@ public sealed class VoterChangeTests
     {
         using var cluster = Formed(3);
         var (first, damaged, third) = (cluster.Replicas[0], cluster.Replicas[1], cluster.Replicas[2]);
-        Split(cluster, third);
+        cluster.Split(third);
         cluster.Turn(damaged, static r => r.Persistence.ForgetVote());
         damaged = Restart(cluster, damaged);
         cluster.Loses = (from, to, message) =>
@@ -181,16 +181,18 @@ public sealed class VoterChangeTests
     public void The_terms_of_new_voters_are_above_one_that_only_removed_and_dead_voters_had_promised()
     {
         using var stage = WithSpare();
-        stage.Cluster.AheadMs[stage.N1] = 50_000;
-        stage.Cluster.Run(2_000);
         stage.Isolate(stage.N3, static (_, message) => message is Accept);
-        stage.Client.IsPrepared(stage.N1);
-        var old = stage.Cluster.DeliverSeen().OfType<Promise>().Single().Term;
-        stage.Cluster.Crash(stage.N1);
+        // It takes that for a pause, and asks for a new term.
+        stage.Cluster.AheadMs[stage.N1] = 50_000;
+        var old = Enumerable.Range(0, 10).SelectMany(_ => stage.CollectPromises()).First().Term;
 
-        stage.Heal(runMs: 0);
+        // No term begins while n2 lives.
+        stage.Cluster.Loses = static (_, _, message) => message is Prepare { Term.Clock: > 0 };
+        stage.Cluster.Run(500);
+        stage.Cluster.Crash(stage.N1);
         stage.ChangeVoters(stage.N3, "n4", "n2", runMs: 10_000);
         stage.Cluster.Kill(stage.N2);
+        stage.Heal();
         stage.Client.Set(stage.N3, "k", "v").ShouldBe("OK");
         stage.N3.Quorum.Sequencer.Term.ShouldBeGreaterThan(old);
     }
@@ -198,7 +200,7 @@ public sealed class VoterChangeTests
     /// <summary>Four nodes, of which n4 has never voted.</summary>
     private static ConsensusStage WithSpare()
     {
-        var stage = new ConsensusStage(4, ThreeVoters with { TakesVote = false });
+        var stage = new ConsensusStage(4, ThreeVoters with { TakesVote = false }, hasMajority: false);
         stage.ChangeVoters(stage.N1, "n2", null);
         stage.ChangeVoters(stage.N1, "n3", null);
         return stage;
@@ -235,20 +237,16 @@ public sealed class VoterChangeTests
     private static void Change(ReplicaCluster cluster, Replica at, string? added, string? removed) =>
         cluster.Turn(at, r => r.Administration.ChangeVoters(added, removed).ShouldBeNull());
 
-    private static void Split(ReplicaCluster cluster, params Replica[] side)
-    {
-        var ids = side.Select(static r => r.Incarnation).ToHashSet();
-        cluster.Loses = (from, to, _) => ids.Contains(from) != ids.Contains(to);
-    }
-
-    /// <summary>Replaces the log by a snapshot, and starts the replica again from that.</summary>
+    /// <summary>Replaces the log by a snapshot, and starts the process again from that, without a power cut.</summary>
     private static Replica Restart(ReplicaCluster cluster, Replica replica)
     {
         do
             cluster.StepSnapshot(replica);
         while (cluster.IsSnapshotting(replica));
         cluster.Kill(replica);
-        var restarted = cluster.Join(cluster.StartAgain(replica.Incarnation));
+        var restarted = cluster.StartAgain(replica.Incarnation);
+        restarted.Persistence.Boot = replica.Persistence.Boot;
+        cluster.Join(restarted);
         cluster.Run(2_000);
         return restarted;
     }

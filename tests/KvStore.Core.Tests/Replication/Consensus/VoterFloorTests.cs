@@ -52,7 +52,7 @@ public sealed class VoterFloorTests
     [Fact]
     public void A_new_database_commits_only_with_a_majority_of_its_seeds()
     {
-        using var stage = new ConsensusStage(1, new() { SeededVoters = 3 });
+        using var stage = new ConsensusStage(1, new() { SeededVoters = 3 }, hasMajority: false);
         stage.Client.Set(stage.N1, "k", "v").ShouldStartWith("NOQUORUM");
         stage.Cluster.Told = static settings => settings with { SeededVoters = 1 };
         stage.Restart(1);
@@ -72,7 +72,8 @@ public sealed class VoterFloorTests
     public void Only_the_seeds_that_are_seen_in_other_groups_do_not_count(string groups, int voters, string reply)
     {
         var seen = groups.Split(' ');
-        using var stage = new ConsensusStage(1, new() { SeededVoters = voters + seen.Count(static g => g != "g1") });
+        var seeds = voters + seen.Count(static g => g != "g1");
+        using var stage = new ConsensusStage(1, new() { SeededVoters = seeds }, hasMajority: false);
 
         foreach (var (number, group) in seen.Index())
             stage.Cluster.Turn(stage.N1, r => r.Groups.SeedUp($"seed{number}", group));
@@ -101,7 +102,7 @@ public sealed class VoterFloorTests
     [Fact]
     public void A_founder_can_correct_a_number_that_was_too_high()
     {
-        using var stage = new ConsensusStage(1, new ReplicaSettings { LeastVoters = 3 });
+        using var stage = new ConsensusStage(1, new ReplicaSettings { LeastVoters = 3 }, hasMajority: false);
         stage.Cluster.Told = static settings => settings with { LeastVoters = 1, SeededVoters = null };
 
         stage.Restart(1);

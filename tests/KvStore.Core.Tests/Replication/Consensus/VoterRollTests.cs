@@ -36,6 +36,7 @@ public sealed class VoterRollTests : IDisposable
         var fourth = _cluster.Start("n4");
         _cluster.Run(10_000);
         Change(reader, null, "n4");
+        _cluster.Run(5_000);
         var client = new QuorumClient(_cluster);
         _cluster.Loses = (_, to, message) => message is Mutations && to != fourth.Incarnation;
         client.Set(removed, "k", "1").ShouldBe("OK");

@@ -49,13 +49,13 @@ public sealed class VoterTests
     public void A_promise_is_given_only_once_it_is_on_disk()
     {
         using var stage = new ConsensusStage();
+        stage.Nominate(3);
         stage.Cluster.Stalled = stage.N2;
-        stage.Client.IsPrepared(stage.N1).ShouldBeFalse();
-        stage.Cluster.DeliverSeen().OfType<Promise>().Select(static p => p.Replica).ShouldBe([stage.N3.Incarnation]);
+        stage.Heal(runMs: 0);
+        stage.CollectPromises().Select(static p => p.Replica).ShouldBe([stage.N1.Incarnation]);
 
         stage.Cluster.Stalled = null;
-        stage.Cluster.Tick();
-        stage.Cluster.DeliverSeen().OfType<Promise>().Select(static p => p.Replica).ShouldBe([stage.N2.Incarnation]);
+        stage.CollectPromises().Select(static p => p.Replica).ShouldBe([stage.N2.Incarnation]);
     }
 
     [Theory]
@@ -134,8 +134,12 @@ public sealed class VoterTests
         stage.Cluster.Loses = (from, to, message) =>
             message is ReachReport || (from == stage.N1.Incarnation && to == stage.N3.Incarnation);
         stage.Cluster.Run(6_000);
-        stage.N3.Leadership.IsLeading.ShouldBeTrue();
+        (stage.N3.Leadership.IsClaiming, stage.N3.Leadership.IsLeading).ShouldBe((true, false));
 
+        var higher = new VersionStamp(term.Clock + 1, stage.N3.Incarnation);
+        var question = new Prepare(stage.N3.Incarnation, stage.N2.Quorum.Electorate.Registry, higher);
+        stage.Cluster.Turn(stage.N2, r => r.Receive(question));
+        stage.CollectPromises().ShouldBeEmpty();
         stage.Client.Set(stage.N3, "k", "3").ShouldStartWith("NOQUORUM");
         stage.Client.Set(stage.N1, "k", "1").ShouldBe("OK");
         stage.N1.Quorum.Sequencer.Term.ShouldBe(term);
@@ -150,7 +154,9 @@ public sealed class VoterTests
         stage.Isolate(stage.N3, static (_, message) => Replicates(message));
         stage.Propose(stage.N1, "v").State.ShouldBe(RoundState.Committed);
         stage.Cluster.Kill(stage.N1);
+        // A minority that has lost power would wait for n1.
         stage.Restart(2, fromSnapshot);
+        stage.Restart(3);
         ReplicaCluster.Get(stage.N2, "k").ShouldBeNull();
         stage.Heal();
 
@@ -163,9 +169,9 @@ public sealed class VoterTests
     public void A_promise_survives_a_power_cut(bool fromSnapshot)
     {
         using var stage = new ConsensusStage();
+        stage.Nominate(3);
         stage.Cluster.Loses = static (_, _, message) => message is Accept;
-        stage.Client.IsPrepared(stage.N1);
-        var term = stage.Cluster.DeliverSeen().OfType<Promise>().First().Term;
+        var term = stage.CollectPromises()[0].Term;
         stage.Cluster.Loses = static (_, _, message) => message is Accept or Prepare;
         stage.Restart(2, fromSnapshot);
         stage.Cluster.Run(3_000);

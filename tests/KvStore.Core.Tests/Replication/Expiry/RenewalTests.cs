@@ -125,14 +125,15 @@ public sealed class RenewalTests : IDisposable
     [Fact]
     public void A_replica_that_misses_the_expiry_of_a_hash_drops_its_fields_when_the_next_hash_is_renewed()
     {
-        _stage.SetField(A, "old");
+        // Only a follower's writes apply beyond a gap.
+        _stage.SetField(B, "old");
         Deliver();
         _stage.Cluster.Loses = static (_, _, message) => message is Mutations { First: 2 } or TransferChunk;
-        _stage.Expire(A, _stage.In(1_000));
+        _stage.Expire(B, _stage.In(1_000));
         _stage.Cluster.NowMs += 1_000;
-        _stage.SetField(A, "new");
+        _stage.SetField(B, "new");
         var deadlineMs = _stage.In(60_000);
-        _stage.Expire(A, deadlineMs);
+        _stage.Expire(B, deadlineMs);
         Deliver();
         _stage.AllShouldShow("new", deadlineMs);
     }

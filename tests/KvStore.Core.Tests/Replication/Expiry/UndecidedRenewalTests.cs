@@ -56,6 +56,8 @@ public sealed class UndecidedRenewalTests
             message is Mutations || (message is Accept && to == stage.N2.Incarnation);
         RunUntilCommitted(stage, round);
         stage.Cluster.Kill(stage.N1);
+        // A minority that has lost power would wait for n1.
+        stage.Restart(2);
         stage.Restart(3);
 
         stage.Heal(15_000);
@@ -145,13 +147,16 @@ public sealed class UndecidedRenewalTests
     public void A_value_that_no_replica_has_blocks_neither_a_new_term_nor_a_renewal()
     {
         using var stage = Create(Shape.Fields);
-        stage.Isolate(stage.N1);
-        stage.Cluster.Turn(stage.N1, static r => r.Writes.SetFieldDeadline(Field("0"), 0));
+        stage.Isolate(stage.N3);
+        stage.Cluster.Turn(stage.N3, static r => r.Writes.SetFieldDeadline(Field("0"), 0));
         stage.Cluster.Run(DelayMs);
         stage.Cluster.Loses = static (_, _, message) => message is DigestReply;
         stage.Cluster.Run(3_000);
-        stage.Cluster.Kill(stage.N1);
+        stage.Cluster.Kill(stage.N3);
         stage.Heal();
+        stage.Cluster.Turn(stage.N1, static r => r.Leadership.MoveTo("n2").ShouldBeNull());
+        stage.Cluster.Run(1_000);
+        stage.N2.Leadership.IsLeading.ShouldBeTrue();
         stage.N2.Data.Live.HasExpired("k"u8).ShouldBeTrue();
 
         stage.Client.Execute(stage.N2, static r =>

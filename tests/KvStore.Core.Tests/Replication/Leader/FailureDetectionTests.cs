@@ -30,10 +30,11 @@ public sealed class FailureDetectionTests : IDisposable
     [Fact]
     public void A_member_that_has_long_been_silent_does_not_delay_that()
     {
+        var fourth = Start();
         _cluster.Crash(Start());
         _cluster.Run(2_000);
         _cluster.Crash(_n1);
-        ReportStopped(_n1, _n2, _n3);
+        ReportStopped(_n1, _n2, _n3, fourth);
         _cluster.Run(100);
 
         Leaders().ShouldBe([_n2]);

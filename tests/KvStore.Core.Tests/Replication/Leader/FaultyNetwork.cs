@@ -17,7 +17,7 @@ internal sealed class FaultyNetwork : IDisposable
     public const int Lost = -1;
 
     private readonly ConsensusStage _stage;
-    private readonly Dictionary<(IncarnationId, IncarnationId), Func<PeerMessage, int>> _delays = [];
+    private readonly Dictionary<(Replica?, Replica?), Func<PeerMessage, int>> _delays = [];
     private readonly List<(long DueMs, (IncarnationId, IncarnationId, PeerMessage) Sent)> _delayed = [];
     private readonly Dictionary<Replica, Round> _rounds = [];
     private readonly Dictionary<Replica, Client> _clients;
@@ -28,7 +28,8 @@ internal sealed class FaultyNetwork : IDisposable
         _clients = Cluster.Replicas.ToDictionary(static r => r, _ => new Client { ServedMs = NowMs });
         Cluster.Loses = (from, to, message) =>
         {
-            var delayMs = _delays.GetValueOrDefault((from, to))?.Invoke(message) ?? 0;
+            var delayMs = _delays.GetValueOrDefault((Cluster.ProcessOf(from), Cluster.ProcessOf(to)))
+                ?.Invoke(message) ?? 0;
             if (delayMs > 0)
                 _delayed.Add((NowMs + delayMs, (from, to, message)));
             return delayMs != 0;
@@ -48,8 +49,7 @@ internal sealed class FaultyNetwork : IDisposable
     public Replica this[int node] => _stage[node];
 
     /// <summary>Sets the delay of each message in one direction.</summary>
-    public void OneWay(int from, int to, Func<PeerMessage, int> delayMs) =>
-        _delays[(this[from].Incarnation, this[to].Incarnation)] = delayMs;
+    public void OneWay(int from, int to, Func<PeerMessage, int> delayMs) => _delays[(this[from], this[to])] = delayMs;
 
     public void Links(int node, int[] others, Func<PeerMessage, int> delayMs)
     {
@@ -111,7 +111,7 @@ internal sealed class FaultyNetwork : IDisposable
             client.Round = null;
         }
         else if (round.State == RoundState.Committed && node.Quorum.Sequencer.Committed >= round.Entry!.Last
-            && _delays.GetValueOrDefault((node.Incarnation, leader.Incarnation))?.Invoke(round.Entry) is not Lost)
+            && _delays.GetValueOrDefault((node, leader))?.Invoke(round.Entry) is not Lost)
         {
             client.Moves += (client.Leader ?? this[1]) == leader ? 0 : 1;
             (client.Round, client.ServedMs, client.Leader) = (null, NowMs, leader);

@@ -47,6 +47,8 @@ public sealed class LeaderClockTests : IDisposable
         Restart(2, aheadMs: 45_000);
         _stage.Cluster.Kill(_stage.N1);
         _stage.Cluster.Kill(_stage.N3);
+        foreach (var name in (string[])["n1", "n3"])
+            _stage.Cluster.Turn(_stage.N2, r => r.Administration.Forget(name).ShouldBeNull());
         _stage.Cluster.Run(3_000);
 
         _stage.N2.Leadership.IsLeading.ShouldBeTrue();
@@ -66,6 +68,8 @@ public sealed class LeaderClockTests : IDisposable
     {
         Restart(2, aheadMs: -45_000);
         _stage.Cluster.Kill(_stage.N1);
+        // After a power cut it would wait for n1.
+        _stage.Cluster.Created = again => again.Persistence.Boot = _stage.N3.Persistence.Boot;
         Restart(3, aheadMs: 0);
 
         TakeLock(3).ShouldBe("taken");

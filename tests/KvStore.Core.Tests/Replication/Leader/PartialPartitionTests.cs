@@ -88,7 +88,10 @@ public sealed class PartialPartitionTests
         using var net = new FaultyNetwork(3);
         net.Links(1, [2, 3], static _ => 800);
         net.Run(8_000);
+        net.Leaders.ShouldEndWith(" n2 n2");
 
+        // It first drops its last writes, over the same slow links.
+        net.Run(8_000);
         net.Leaders.ShouldBe("n2 n2 n2");
     }
 
@@ -103,14 +106,16 @@ public sealed class PartialPartitionTests
         net.History.ShouldHaveSingleItem().Leaders.ShouldBe("n1 n1 n1");
     }
 
-    [Fact]
-    public void A_node_that_returns_to_a_follower_a_little_earlier_does_not_move_the_role()
+    [Theory]
+    [InlineData(3_000)]
+    [InlineData(3_300)]
+    public void A_node_that_returns_to_a_follower_a_little_earlier_does_not_move_the_role(long awayMs)
     {
         using var net = new FaultyNetwork(3);
         net.Cut(3, 1, 2);
-        net.Run(3_000);
+        net.Run(awayMs);
         net.Links(3, [2], static _ => 0);
-        net.Run(2_000);
+        net.Run(1_500);
         net.Heal();
         net.Run(3_000);
 

@@ -31,11 +31,11 @@ public sealed class FounderTests
     public void A_replica_forgets_a_second_founder_and_keeps_its_data()
     {
         using var cluster = CollectionTests.Started(2);
-        var holder = cluster.Replicas[0];
+        var (holder, peer) = (cluster.Replicas[0], cluster.Replicas[1]);
         var second = new RegisteredReplica(
             new(7), "second", new(7), Clock: 1, ReplicaId.None, Durable: true, Complete: true, Forgotten: false);
 
-        cluster.Turn(holder, r => r.Receive(new RegistryUpdate(second.Incarnation, r.Status.Registry.With(second))));
+        cluster.Turn(holder, r => r.Receive(new RegistryUpdate(peer.Incarnation, r.Status.Registry.With(second))));
 
         holder.Ready.ShouldBeTrue();
         holder.Status.Registry.Find(second.ReplicaId)!.Forgotten.ShouldBeTrue();

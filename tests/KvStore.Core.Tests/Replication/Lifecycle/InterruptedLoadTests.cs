@@ -213,9 +213,10 @@ public sealed class InterruptedLoadTests
         cluster.Turn(donor, r => r.Administration.Forget(stale.Administration.Settings.Name).ShouldBeNull());
         cluster.Write(donor, "old", Keys);
         var (_, returning) = Reload(cluster);
-        cluster.Loses = (from, to, message) => to == returning.Incarnation || message is not RegistryUpdate;
+        cluster.Loses = (_, to, message) =>
+            to == returning.Incarnation || message is not (RegistryUpdate or ReplicaStatus or TermHistory);
         var forgotten = cluster.Restart(stale.Incarnation);
-        cluster.Turn(forgotten, r => r.Receive(new RegistryUpdate(donor.Incarnation, donor.Status.Registry)));
+        cluster.DeliverAll();
         forgotten.Status.IsComplete.ShouldBeFalse();
 
         cluster.Kill(donor);

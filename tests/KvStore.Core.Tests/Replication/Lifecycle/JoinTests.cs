@@ -158,6 +158,8 @@ public sealed class JoinTests
         using var cluster = new ReplicaCluster(3);
         cluster.Run(1_500);
         var origin = cluster.Replicas[0];
+        var before = cluster.Replicas.ToDictionary(
+            static r => r, static r => (r.Status.Counters.Received, r.Status.Counters.Applied));
         for (var i = 0; i < 30; i++)
             cluster.Turn(origin, r => ReplicaCluster.Set(r, "key:" + i, "v"));
         cluster.DeliverAll();
@@ -165,8 +167,8 @@ public sealed class JoinTests
         foreach (var peer in cluster.Replicas.Skip(1))
         {
             peer.Status.Counters.Published.ShouldBe(0);
-            peer.Status.Counters.Received.ShouldBe(30);
-            peer.Status.Counters.Applied.ShouldBe(30);
+            peer.Status.Counters.Received.ShouldBe(before[peer].Received + 30);
+            peer.Status.Counters.Applied.ShouldBe(before[peer].Applied + 30);
         }
         origin.Status.Peers.ShouldAllBe(
             p => p.Acknowledged < 30, "no client waits for an acknowledgement of each message");

@@ -113,8 +113,9 @@ public sealed class BacklogTests
             cluster.Crash(peer);
         else
             cluster.Stalled = peer;
+        var syncedByAll = origin.Status.BacklogBytes;
         Write(cluster);
-        var bytes = origin.Status.BacklogBytes;
+        var bytes = origin.Status.BacklogBytes - syncedByAll;
         cluster.Run(10_000);
         origin.Status.BacklogBytes.ShouldBe(bytes);
     }

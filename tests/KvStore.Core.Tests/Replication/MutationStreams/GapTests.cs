@@ -60,7 +60,8 @@ public sealed class GapTests
             cluster.Run(100);
         }
         cluster.Replicas[1].Data.Count.ShouldBe(40);
-        first.Status.Counters.MessagesPublished.ShouldBe(30);
+        var termRecords = first.Quorum.Sequencer.Committed;
+        first.Status.Counters.MessagesPublished.ShouldBe(30 + termRecords);
         cluster.CheckIdentical();
     }
 
@@ -109,11 +110,30 @@ public sealed class GapTests
     }
 
     [Fact]
+    public void A_write_of_the_leader_beyond_a_hole_is_never_applied()
+    {
+        using var cluster = new ReplicaCluster(3);
+        cluster.Run(1_500);
+        var (leader, follower) = (cluster.Replicas[0], cluster.Replicas[1]);
+        cluster.Turn(leader, static r => ReplicaCluster.Set(r, "lost", "v"));
+        cluster.UnderWay.Clear();
+        cluster.Turn(leader, static r => ReplicaCluster.Set(r, "beyond", "v"));
+        cluster.DeliverFirst<Mutations>(follower);
+        follower.Data.Count.ShouldBe(0);
+
+        cluster.Kill(leader);
+        cluster.Run(3_000);
+
+        follower.Leadership.IsLeading.ShouldBeTrue();
+        cluster.Replicas.ShouldAllBe(static r => r.Data.Count == 0);
+    }
+
+    [Fact]
     public void A_hole_that_nobody_can_fill_is_asked_of_nobody_and_what_lies_beyond_it_reaches_all()
     {
         using var cluster = new ReplicaCluster(3);
         cluster.Run(1_500);
-        var (dying, lucky) = (cluster.Replicas[0], cluster.Replicas[1]);
+        var (dying, lucky) = (cluster.Replicas[2], cluster.Replicas[0]);
         cluster.Turn(dying, r => ReplicaCluster.Set(r, "lost", "to all"));
         cluster.UnderWay.Clear();
         cluster.Turn(dying, r => ReplicaCluster.Set(r, "reaches", "one"));

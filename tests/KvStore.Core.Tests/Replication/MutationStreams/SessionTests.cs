@@ -26,7 +26,7 @@ public sealed class SessionTests
     public void What_came_behind_a_gap_was_seen_as_well()
     {
         using var cluster = CollectionTests.Started(3);
-        var (writer, reader, other) = (cluster.Replicas[0], cluster.Replicas[1], cluster.Replicas[2]);
+        var (writer, reader, other) = (cluster.Replicas[2], cluster.Replicas[1], cluster.Replicas[0]);
         cluster.Loses = (_, to, m) => m is BackfillRequest
             || (m is Mutations { First: 1 } && to == reader.Incarnation)
             || (m is Mutations { First: 2 } && to == other.Incarnation);
@@ -61,7 +61,7 @@ public sealed class SessionTests
     public void What_lies_behind_a_hole_does_not_stand_for_what_was_lost_in_it()
     {
         using var cluster = CollectionTests.Started(3);
-        var (dead, holder, other) = (cluster.Replicas[0], cluster.Replicas[1], cluster.Replicas[2]);
+        var (dead, holder, other) = (cluster.Replicas[2], cluster.Replicas[1], cluster.Replicas[0]);
         cluster.Turn(dead, static r => ReplicaCluster.Set(r, "one", "1"));
         cluster.DeliverAll();
         cluster.Loses = (from, to, m) => from == dead.Incarnation
@@ -87,7 +87,7 @@ public sealed class SessionTests
     public void A_write_beyond_a_gap_is_lost_with_its_only_holder_although_a_later_one_survives()
     {
         using var cluster = CollectionTests.Started(3);
-        var (writer, holder, other) = (cluster.Replicas[0], cluster.Replicas[1], cluster.Replicas[2]);
+        var (writer, holder, other) = (cluster.Replicas[2], cluster.Replicas[1], cluster.Replicas[0]);
         cluster.Loses = (_, to, m) => m is BackfillRequest
             || (m is Mutations { First: var number } && number != (to == holder.Incarnation ? 2 : 3));
         foreach (var key in (string[])["one", "two", "three"])
@@ -98,7 +98,7 @@ public sealed class SessionTests
 
         foreach (var dead in (Replica[])[writer, holder])
             cluster.Kill(dead);
-        foreach (var name in (string[])["n1", "n2"])
+        foreach (var name in (string[])["n3", "n2"])
             cluster.Turn(other, r => r.Administration.Forget(name).ShouldBeNull());
         cluster.Run(10_000);
 

@@ -141,7 +141,7 @@ public sealed class ClosingTests
         using var cluster = CollectionTests.Started(3, durable: true);
         var (holder, loser, dying) = (cluster.Replicas[0], cluster.Replicas[1], cluster.Replicas[2]);
         var name = dying.Status.NameOf(dying.Incarnation);
-        var written = new List<LogItem>();
+        List<LogItem> written = [.. cluster.Written(loser).OfType<MutationsItem>()];
         cluster.Logged = (replica, item) =>
         {
             if (replica == loser)
