@@ -65,6 +65,22 @@ public sealed class FallbackTests() : FallbackSpec(new() { ServesWithoutMajority
         Own.Status.LastNumber.ShouldBe(0);
     }
 
+    [Theory]
+    [InlineData("n1", "n2")]
+    [InlineData("n2", "n1")]
+    public void Either_node_of_a_pair_goes_on_alone(string lost, string left)
+    {
+        using var pair = TestGroups.OfDefaultGroup(Settings, "n1", "n2");
+        pair.Run(2_000);
+        pair.Net.Crash(pair[lost].Replica);
+        pair.Run(2_000);
+        var sinceMs = pair.Net.NowMs;
+
+        pair.Connect(left).Lines("SET k v", "INCR n", "GET k").ShouldBe("OK 1 v");
+
+        (pair.Net.NowMs - sinceMs).ShouldBeLessThan(MaxPauseMs);
+    }
+
     [Fact]
     public void A_node_uses_its_leader_again_once_that_answers()
     {

@@ -182,6 +182,9 @@ internal sealed class LeaderBarrier(
         // A barrier that lossy links delay will get through, unless they drop all of its messages.
         if (_replica.Health.SeesOnlyLosses)
             return NowMs - sinceMs < MaxLossyWaitMs;
+        // Half of the voters may be electing, as one node of a pair is, but cannot succeed.
+        if (group == _replica.Groups.Name && _replica.Quorum.MissingMajority is not null)
+            return false;
         // A replica may lack acknowledged writes, which the next leader is about to have.
         return _replica.CopyWait.HasBoundaries && (IsElecting() || HasNewLeader())
             && NowMs - sinceMs < _replica.Administration.Settings.ForwardTimeoutMs;
