@@ -70,6 +70,9 @@ internal sealed class Handover(ReplicaContext context, Peers peers, MutationStre
     // This replica may have been their only follower, so the next claimant does not know that they got requests.
     private void ProposeForLostClaimants()
     {
+        // They had no term, and so ran none. A claimant that waits for its own would lift each new proposal.
+        if (context.UsesTerms)
+            return;
         foreach (var lost in _leaders.Where(leader => !leader.Leader.IsActive && !peers.IsLive(leader)))
             Propose(lost, [.. peers.All.Where(peers.IsLive)]);
     }
