@@ -14,11 +14,15 @@ public sealed class ApplicationTests
     private readonly ConcurrentQueue<string> _lines = new();
 
     [Fact]
-    public async Task Two_applications_share_a_cache_and_use_it_until_they_have_stopped()
+    public async Task Applications_share_a_cache_and_use_it_until_they_have_stopped()
     {
         using var first = Build("Name=a");
         await first.StartAsync();
         var seed = first.Services.GetRequiredService<KvNode>().PeerAddress.Replace("127.0.0.1", "localhost");
+        // Without a third, the first would have no majority once the second has stopped.
+        using var third = Build("Name=c", "PeerPort=0", $"Seeds={seed}");
+        await third.StartAsync();
+        await third.Services.GetRequiredService<KvNode>().WaitUntilReadyAsync();
         using var second = Build("Name=b", "PeerPort=0", $"Seeds={seed}");
         (await HealthOfAsync(second)).ShouldBe(HealthStatus.Unhealthy);
 

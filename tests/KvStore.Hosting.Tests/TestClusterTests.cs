@@ -39,10 +39,13 @@ public sealed class TestClusterTests
     [Fact]
     public async Task An_isolated_node_and_an_added_one_converge()
     {
-        await using var cluster = await KvTestCluster.StartAsync(3);
+        await using var cluster = await KvTestCluster.StartAsync(
+            3, static node => node.Hocon = "kv.consistency.without-majority = serve");
         (await cluster[2].Client.ExecuteAsync("EVAL_RO", LookUp, "0")).Integer.ShouldBe(0);
         cluster.Isolate(cluster[2]);
         await cluster[0].Client.SetAsync("majority", 1);
+        // A read waits for the fallback. A write that is sent before it has an unknown outcome.
+        (await cluster[2].Client.ExistsAsync("majority")).ShouldBeFalse();
         await cluster[2].Client.SetAsync("minority", 1);
         await cluster.WaitForConvergenceAsync();
         (await CountAsync(cluster, "majority")).ShouldBe([1, 1, 0]);

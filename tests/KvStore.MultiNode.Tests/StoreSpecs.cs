@@ -27,7 +27,8 @@ public sealed class StoreSpecs : StoreSpec
     public async Task Mutations_that_were_lost_on_the_way_are_backfilled()
     {
         var nodes = await StartStoresAsync(2);
-        var (mute, other) = (nodes[0], nodes[1]);
+        // The leader's own writes would wait for a majority.
+        var (mute, other) = (nodes[1], nodes[0]);
         other.Proxy.Block(mute.Proxy);
         await mute.Client.TalkAsync(string.Concat(Enumerable.Range(0, 100).Select(static i => $"SET unheard:{i} x\n")));
         await AwaitReachableAsync(other);

@@ -27,6 +27,13 @@ public abstract class NodeSpec() : TestKit(NodeFixture.TestKitSettings), INoImpl
         return node;
     }
 
+    /// <summary>Waits until a node that has joined votes, and the leader has a term with it.</summary>
+    private protected async Task AwaitVotersAsync(NodeFixture leader, NodeFixture joined)
+    {
+        await AwaitAssertAsync(() => joined.Node.Endpoints.Status!.AreVotersSettled.ShouldBeTrue());
+        await AwaitReplyAsync(leader, "CONSISTENCY all\nDEL nothing\n", "OK\n0\n");
+    }
+
     /// <summary>Sends the request on new connections until the node gives that reply.</summary>
     private protected Task AwaitReplyAsync(NodeFixture node, string request, string reply) =>
         AwaitAssertAsync(async () => (await node.TalkAsync(request)).ShouldBe(reply));

@@ -100,9 +100,10 @@ public sealed class WatchTests
         (await watch.MoveNextAsync()).ShouldBeTrue();
         (await kv.ExecuteAsync(["GET", watch.Current.Key])).ToString().ShouldBe("new");
 
-        // It still serves at the default levels, so it reports its own changes.
-        await RunAsync(alone.Client, "SET a:2 local");
-        KeysOf(await RunAsync(alone.Client, $"KVWATCH a: {cursor} BLOCK 9000")).ShouldBe(["a:2"]);
+        // It still serves at level one, so it reports its own changes.
+        await using var local = new KvClient($"{alone.ConnectionString},consistency=one");
+        await RunAsync(local, "SET a:2 local");
+        KeysOf(await RunAsync(local, $"KVWATCH a: {cursor} BLOCK 9000")).ShouldBe(["a:2"]);
         await using var strict = new KvClient($"{alone.ConnectionString},consistency=linearizable");
         (await ErrorAsync(strict, $"KVWATCH a: {cursor}")).ShouldStartWith("TRYAGAIN");
     }

@@ -24,6 +24,7 @@ public sealed class KeptFilesTests : NodeSpec
     {
         await using var node = await StartAsync("kv.node.name = keeper");
         await using var relay = await StartNodeAsync("kv.node.name = relay", join: node);
+        await AwaitVotersAsync(node, relay);
         await node.TalkAsync("SET key secret\nSAVE\nFLUSHALL\nSAVE\n");
         await using var client = new KvClient($"{relay.Node.Endpoints.Gateway}");
         var sources = await NodeHistory.OfClusterAsync(

@@ -9,8 +9,8 @@ public sealed class AwayReplicaTests : NodeSpec
     public async Task A_replica_that_is_away_for_long_while_deletions_wait_is_said_with_the_command_that_ends_it_once_an_hour()
     {
         var clock = new ForwardClock();
-        await using var node =
-            await StartNodeAsync("kv.node.name = here, akka.loglevel = WARNING", time: clock);
+        await using var node = await StartNodeAsync(
+            "kv.node.name = here, akka.loglevel = WARNING, kv.consistency.without-majority = serve", time: clock);
         var warnings = WatchWarnings(node, containing: "kv forget");
         await using (await StartNodeAsync("kv.node.name = gone", join: node))
             await AwaitReplyContainingAsync(node, "KVDATA REPLICAS\n", "gone");

@@ -18,6 +18,7 @@ public sealed class SlowedClientTests : NodeSpec
         await using var here = await StartNodeAsync(Named + "here", time: clock);
         await using var there = await StartNodeAsync(Named + "there", join: here, time: peerClock);
         await AwaitAssertAsync(() => here.Node.Endpoints.Status!.Members.Count(m => m.Health == "healthy").ShouldBe(2));
+        await AwaitVotersAsync(here, there);
         using var heavy = await here.ConnectAsync();
         await heavy.GetStream().WriteAsync("CLIENT SETNAME a,b=<c>\r\n"u8.ToArray());
         await NodeFixture.ReadAsync(heavy, "+OK\r\n".Length);

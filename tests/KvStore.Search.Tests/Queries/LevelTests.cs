@@ -96,9 +96,5 @@ public sealed class LevelTests : IDisposable
     private string Ask(string node, string level, params string[] lines) =>
         _cluster.Ask(_cluster.Connect(node, level), lines);
 
-    private void CutOff(string node)
-    {
-        var id = _cluster.Groups[node].Replica.Incarnation;
-        _cluster.Groups.Net.Loses = (from, to, _) => from == id != (to == id);
-    }
+    private void CutOff(string node) => _cluster.Groups.Net.Split(_cluster.Groups[node].Replica);
 }
