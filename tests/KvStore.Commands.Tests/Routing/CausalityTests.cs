@@ -38,7 +38,7 @@ public sealed class CausalityTests : IDisposable
     [MemberData(nameof(Nodes))]
     public void A_worker_reads_the_payload_that_a_pipeline_wrote_before_its_job(string producer, string worker)
     {
-        _groups.Connect(producer).Lines($"SET {_data} 1", $"LPUSH {_guard} job").ShouldBe("OK 1");
+        ConnectWriter(producer).Lines($"SET {_data} 1", $"LPUSH {_guard} job").ShouldBe("OK 1");
         ReadAfter(worker, $"RPOP {_guard}").ShouldAllBe(static value => value == "1");
     }
 
@@ -75,12 +75,21 @@ public sealed class CausalityTests : IDisposable
 
     private void PassLock(string first, string second, params string[] release)
     {
-        var holder = _groups.Connect(first);
+        var holder = ConnectWriter(first);
         holder.Lines($"SET {_guard} me NX").ShouldBe("OK");
-        holder.Lines($"SET {_data} 1").ShouldBe("OK");
+        holder.Lines($"SET {_data} 1", "CONSISTENCY default").ShouldBe("OK OK");
         holder.Lines(release).ShouldEndWith("1");
         _groups.Run(100);
         ReadAfter(second, $"SET {_guard} me NX").ShouldAllBe(static value => value == "1");
+    }
+
+    // That follower would wait for its leader's mutation, which is delayed.
+    private TestClient ConnectWriter(string node)
+    {
+        var client = _groups.Connect(node);
+        if (node == "g2-2")
+            client.Lines("CONSISTENCY WRITE one CONDITIONAL leader").ShouldBe("OK");
+        return client;
     }
 
     private string Named(string command) => command

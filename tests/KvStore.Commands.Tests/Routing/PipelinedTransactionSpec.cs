@@ -1,4 +1,5 @@
 using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Messages;
 using KvStore.Serving.Forwarding.Caller;
 
 namespace KvStore.Commands.Tests.Routing;
@@ -42,6 +43,16 @@ public abstract class PipelinedTransactionSpec : IDisposable
         var client = Nodes.Connect(node);
         client.Lines($"CONSISTENCY {level}", "INCR linked").ShouldMatch(@"^OK \d+$");
         return client;
+    }
+
+    private protected string CrashBeforeReplying(TestClient client, string[] commands)
+    {
+        Nodes.Net.Loses = static (_, _, message) => message is LinkSegment { Address.IsFromCaller: false };
+        client.Begin(commands);
+        Nodes.Run(100);
+        Nodes.Net.Crash(Nodes["n1"].Replica);
+        Nodes.Net.Loses = static (_, _, _) => false;
+        return client.AwaitLines();
     }
 
     /// <summary>Checks the replies to a pipeline, and returns the number of its requests.</summary>

@@ -91,7 +91,7 @@ public sealed class PipelinedTransactionTests : PipelinedTransactionSpec
     }
 
     [Theory]
-    [InlineData(Default, false, "^(OK QUEUED ERR TIMEOUT [^A-Z]*){3}OK QUEUED 3$")]
+    [InlineData(Default, false, "^OK QUEUED 1  OK QUEUED 2  OK QUEUED 3  OK QUEUED 3$")]
     [InlineData(Default, true, "^OK QUEUED 1  OK QUEUED 2  OK QUEUED 3  OK QUEUED 3$")]
     [InlineData("linearizable", true, "^OK QUEUED 1  OK QUEUED 2  OK QUEUED 3  OK QUEUED 3$")]
     public void No_transaction_runs_again_when_the_replies_die_with_the_leader(
@@ -112,7 +112,7 @@ public sealed class PipelinedTransactionTests : PipelinedTransactionSpec
         Nodes.Net.TurnCopiesOff();
         var client = Connect();
 
-        CrashBeforeReplying(client, Repeat($"DEL linked; {Increment}", 1)).ShouldContain("QUEUED ERR TIMEOUT");
+        CrashBeforeReplying(client, Repeat($"DEL linked; {Increment}", 1)).ShouldBe("1 OK QUEUED 1");
 
         client.Lines("INCR n").ShouldBe("2");
     }
@@ -204,14 +204,4 @@ public sealed class PipelinedTransactionTests : PipelinedTransactionSpec
 
     private long CallsOf(CommandSpec spec) =>
         Nodes.Hosts.Sum(host => host.Store.Parts.Statistics.Commands[spec.Ordinal].Calls);
-
-    private string CrashBeforeReplying(TestClient client, string[] commands)
-    {
-        Nodes.Net.Loses = static (_, _, message) => message is LinkSegment { Address.IsFromCaller: false };
-        client.Begin(commands);
-        Nodes.Run(100);
-        Nodes.Net.Crash(Nodes["n1"].Replica);
-        Nodes.Net.Loses = static (_, _, _) => false;
-        return client.AwaitLines();
-    }
 }

@@ -1,4 +1,5 @@
 using KvStore.Commands.Execution;
+using KvStore.Core.Replication.Context;
 using KvStore.Serving.Forwarding.Callee;
 using KvStore.Serving.Pipeline;
 
@@ -13,8 +14,11 @@ internal enum NodeRole
     /// <summary>A follower, after an earlier command of the same pipeline has reached the leader.</summary>
     CaughtUp,
 
-    /// <summary>A node that has been cut off for long, and so has become its own leader.</summary>
+    /// <summary>A node that has been cut off for long.</summary>
     CutOff,
+
+    /// <summary>The same, with <c>without-majority = serve</c>.</summary>
+    CutOffServes,
 
     /// <summary>A follower that cannot write its log.</summary>
     DiskFull,
@@ -38,9 +42,10 @@ internal sealed class RouteStage : ICommandObserver, IDisposable
     public RouteStage(NodeRole role)
     {
         _role = role;
+        var settings = new ReplicaSettings { ServesWithoutMajority = role == NodeRole.CutOffServes };
         _nodes = role == NodeRole.OtherGroup
             ? new(groups: 2, replicas: 3)
-            : TestGroups.OfDefaultGroup("n1", "n2", "n3");
+            : TestGroups.OfDefaultGroup(settings, "n1", "n2", "n3");
         _own = _nodes[role switch { NodeRole.OtherGroup => "g1-2", NodeRole.Leader => "n1", _ => "n3" }];
         _tag = role == NodeRole.OtherGroup ? _nodes.KeyOf("g2") : "k";
         // The first round lets the followers use ReadIndex.
@@ -48,7 +53,7 @@ internal sealed class RouteStage : ICommandObserver, IDisposable
         _nodes.Run(2_000);
         foreach (var host in _nodes.Hosts)
             host.Store.Parts.Executor.AddObserver(this);
-        if (role == NodeRole.CutOff)
+        if (role is NodeRole.CutOff or NodeRole.CutOffServes)
             CutOff();
     }
 
@@ -57,9 +62,10 @@ internal sealed class RouteStage : ICommandObserver, IDisposable
     /// <summary>Where each request runs on one connection, or the code of its refusal.</summary>
     public string[] Observe(string level, RouteRequest[] requests)
     {
-        var client = new TestClient(_nodes, _own);
-        client.Resp($"CONSISTENCY {level}").ShouldBe("+OK");
-        return Array.ConvertAll(requests, request => Observe(client, request));
+        var client = Connect(level);
+        // A node without a majority closes the connection.
+        return Array.ConvertAll(
+            requests, request => Observe(client = client.Session.Closing ? Connect(level) : client, request));
     }
 
     void ICommandObserver.OnExecuting(ref readonly CommandContext context)
@@ -75,6 +81,13 @@ internal sealed class RouteStage : ICommandObserver, IDisposable
 
     private static string RefusalIn(string replies) =>
         replies.Split(' ').FirstOrDefault(static word => word.StartsWith('-')) ?? "nowhere";
+
+    private TestClient Connect(string level)
+    {
+        var client = new TestClient(_nodes, _own);
+        client.Resp($"CONSISTENCY {level}").ShouldBe("+OK");
+        return client;
+    }
 
     private string Observe(TestClient client, RouteRequest request)
     {
@@ -114,8 +127,7 @@ internal sealed class RouteStage : ICommandObserver, IDisposable
 
     private void CutOff()
     {
-        var own = _own.Replica.Incarnation;
-        _nodes.Net.Loses = (from, to, _) => from == own || to == own;
+        _nodes.Net.Split(_own.Replica);
         new TestClient(_nodes, _own).Resp("GET other");
         _nodes.Run(10_000);
     }

@@ -11,7 +11,7 @@ namespace KvStore.Commands.Tests.Routing;
 public sealed class RouteTableTests
 {
     private const int LineLength = 120;
-    private const int CellWidth = 13;
+    private const int CellWidth = 12;
 
     private const string Legend = """
         Where a request runs, by the connection's level (rows) and the node that gets it (columns; see NodeRole).

@@ -103,17 +103,18 @@ public sealed class LateEntryTests : IDisposable
     [Fact]
     public void An_entry_is_not_skipped_because_a_later_one_of_its_writer_arrived_first()
     {
-        Send(_old, "XADD s 2 f late");
+        // The writer is the follower, since a leader's mutations are applied in order.
+        Send(_new, "XADD s 2 f late");
         _cluster.UnderWay.Clear();
-        Send(_old, "XADD s 3 f early");
+        Send(_new, "XADD s 3 f early");
         _cluster.Loses = static (_, _, message) => message is BackfillRequest;
         _cluster.DeliverAll();
-        Send(_new, Read).ShouldBe("s 3-0 f early");
+        Send(_old, Read).ShouldBe("s 3-0 f early");
 
         _cluster.Loses = static (_, _, _) => false;
         Heal();
 
-        Send(_new, $"{Read}\n{Read}").ShouldBe($"s 2-0 f late {Nothing}");
+        Send(_old, $"{Read}\n{Read}").ShouldBe($"s 2-0 f late {Nothing}");
     }
 
     [Fact]
