@@ -92,7 +92,7 @@ internal static class UpkeepConcerns
         var has = $"{group} has {count} {(count == 1 ? "voter" : "voters")}";
         if (!new Voters(size).IsMajority(live))
             return new("voters",
-                $"{group} has no majority ({live} of {size} voters), so commands above level leader fail",
+                $"{group} has no majority ({live} of {size} voters), so commands above level one fail",
                 live < count + voters.Reserved
                     ? "restart the voters that kv replicas lists as away, or check the network"
                     : Add);

@@ -45,7 +45,6 @@ internal static class SettingTable
         new("kv.consistency.local", "reads", "all") { IsPerNode = true },
         new("kv.consistency.leader-follows-clients", "off"),
         new("kv.consistency.wait-for-copy", "on", "off") { Chance = 0.25 },
-        new("kv.consistency.without-majority", "serve") { Chance = 0.06 },
         new("kv.log.fsync", "always", "never") { Chance = 0.25, IsPerNode = true },
         new("kv.log.fsync-interval", "50ms") { IsPerNode = true },
         new("kv.log.segment", "1m", "4m") { Chance = 0.5, IsPerNode = true },
@@ -77,6 +76,7 @@ internal static class SettingTable
         ("it is long, so that a busy machine causes no failover or timeout", [
             "kv.consistency.timeout", "kv.consistency.leader-timeout", "kv.scripts.time-limit",
             "akka.cluster.split-brain-resolver."]),
+        ("the clients of a node that is cut off ask for level one themselves", ["kv.consistency.without-majority"]),
         ("it concerns how connections are made and authenticated, not the data", [
             "kv.gateway.", "kv.clients.", "kv.web.", "kv.cluster.transport", "kv.cluster.secret",
             "kv.cluster.accepted-secret", "akka.remote.dot-netty.tcp.port"]),

@@ -10,7 +10,8 @@ public sealed class SetAsideTests
     [Trait("Category", "Gate")]
     public async Task The_database_stays_and_the_writes_of_the_emptied_node_are_merged_back_from_its_backup()
     {
-        await using var cluster = await StoppedClusterAsync("--set", "kv.consistency.voters=3");
+        await using var cluster = await StoppedClusterAsync(
+            "--set", "kv.consistency.voters=3", "--set", "kv.consistency.without-majority=serve");
         var emptied = await StartAloneAsync(cluster);
         await WriteAsync(emptied, "new", 200);
         // The backup can't be created while a folder has its temporary name.

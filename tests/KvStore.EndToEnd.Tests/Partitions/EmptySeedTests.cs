@@ -3,7 +3,7 @@ using KvStore.EndToEnd.Tests.Processes;
 namespace KvStore.EndToEnd.Tests.Partitions;
 
 /// <summary>
-/// The first seed starts on an empty folder, and reaches no other seed, but may serve alone. The default levels and
+/// The first seed starts on an empty folder, and reaches no other seed, but may start alone. The default levels and
 /// voters are unchanged.
 /// </summary>
 [Trait("Category", "Slow")]
@@ -16,7 +16,7 @@ public sealed class EmptySeedTests
 
     [Fact]
     [Trait("Category", "Gate")]
-    public async Task It_serves_but_does_not_grant_a_lock_that_is_held()
+    public async Task It_grants_no_lock_that_is_held_and_runs_only_level_one()
     {
         await using (var first = await StartWithoutWaitingAsync(1))
         await using (var second = await StartWithoutWaitingAsync(2))
@@ -25,19 +25,20 @@ public sealed class EmptySeedTests
         }
 
         await using var alone = await StartWithoutWaitingAsync(1);
-        await alone.WaitUntilWritableAsync();
+        await UntilStartedAsync(alone);
 
         (await alone.TalkAsync(Lock)).ShouldContain(
             "NOQUORUM needed replies from 2 of 3 voters, got: n1; only 1 of 3 expected voters has joined: connect the "
             + "other nodes or, if there are none, restart with kv.consistency.voters = 1; not applied");
-        (await alone.TalkAsync("SET k v\nINCR n\nGET k\n")).ShouldBe("OK\n1\nv\n");
+        (await alone.AskAsync("SET k v")).ShouldStartWith("ERR READONLY no majority: this node reaches 1 of 3 voters");
+        (await alone.TalkAsync("CONSISTENCY one\nSET k v\nINCR n\nGET k\n")).ShouldBe("OK\nOK\n1\nv\n");
     }
 
     [Fact]
     public async Task The_remedy_lets_it_commit_alone()
     {
         await using var alone = await StartWithoutWaitingAsync(1);
-        await alone.WaitUntilWritableAsync();
+        await UntilStartedAsync(alone);
         (await alone.TalkAsync(Lock)).ShouldContain("NOQUORUM");
         await alone.KillAsync();
 
@@ -56,6 +57,9 @@ public sealed class EmptySeedTests
 
         await UntilLockedAsync(first);
     }
+
+    private static Task UntilStartedAsync(NodeUnderTest node) => Eventually.AreTrueAsync(
+        async () => await node.TalkAsync("CONSISTENCY one\nDEL nothing\n") == "OK\n0\n", () => node.Output);
 
     private static Task UntilLockedAsync(NodeUnderTest node) => Eventually.AreTrueAsync(
         async () => (await node.TalkAsync(Lock)).Split('\n') is ["OK", var token, ""]

@@ -6,7 +6,7 @@ namespace KvStore.EndToEnd.Tests.Partitions;
 [Trait("Category", "Slow")]
 public sealed class TwoClustersTests
 {
-    private const string StartAlone = "kv.cluster.wait-for-majority=off";
+    private const string StartAlone = "kv.consistency.without-majority=serve";
 
     [NetworkFact]
     public Task They_become_one_by_themselves_and_keep_the_writes_of_both() => RunAsync(isTold: false);

@@ -13,6 +13,8 @@ namespace KvStore.EndToEnd.Tests.Upgrade;
 [Trait("Category", "Gate")]
 public sealed class UpgradeTests : FixtureSpec
 {
+    private static readonly string[] Alone = ["--set", "kv.consistency.voters=1"];
+
     /// <summary>The first node lacks an acknowledged write, and the node that acknowledged it stays down.</summary>
     [Theory]
     [InlineData("307deecd-majority", "n1", "n3")]
@@ -35,7 +37,7 @@ public sealed class UpgradeTests : FixtureSpec
     [Fact]
     public async Task A_folder_with_final_expiries_opens()
     {
-        await StartAsync("n1", Path.Combine(await ExtractAsync("format6"), "data"));
+        await StartAsync("n1", Path.Combine(await ExtractAsync("format6"), "data"), Alone);
         await Nodes[0].WaitUntilWritableAsync();
 
         var replies = await Nodes[0].AskAllAsync(["GET c", "PEXPIRETIME c", "GET d", "EXISTS early late"]);
@@ -46,7 +48,7 @@ public sealed class UpgradeTests : FixtureSpec
     [Fact]
     public async Task A_folder_with_chunked_strings_opens()
     {
-        await StartAsync("n1", Path.Combine(await ExtractAsync("format7"), "data"));
+        await StartAsync("n1", Path.Combine(await ExtractAsync("format7"), "data"), Alone);
         await Nodes[0].WaitUntilWritableAsync();
 
         var replies = await Nodes[0].AskAllAsync(
@@ -196,6 +198,22 @@ public sealed class UpgradeTests : FixtureSpec
         replica.Status.Boundaries.ShouldHaveSingleItem().Witnesses.Count.ShouldBe(2);
         replica.Data.Live.TryGet("key:2"u8, out _).ShouldBeTrue();
         replica.Data.Live.TryGet("new"u8, out _).ShouldBeFalse();
+    }
+
+    [Fact]
+    public async Task A_folder_with_terms_has_its_last_record_and_no_dropped_write()
+    {
+        using var disk = new FileDisk(Path.Combine(await ExtractAsync("protocol21-terms"), "data", "n1"));
+        var id = FolderIdentity.Find(disk.Folder)!.Replica;
+        using var replica = new Replica(new() { Name = "n1", Durable = true }, new(1), hashSeed: 1, member: "", id);
+        using var recovery = new Recovery(disk, id);
+
+        recovery.Step(int.MaxValue, new ReplicaSink(replica)).ShouldBeTrue();
+
+        var record = replica.Status.Term.ShouldNotBeNull();
+        (record.Voters.Size, record.Boundaries.Count).ShouldBe((3, 1));
+        replica.Data.Live.TryGet("kept"u8, out _).ShouldBeTrue();
+        replica.Data.Live.TryGet("dropped"u8, out _).ShouldBeFalse();
     }
 
     [Theory]

@@ -41,7 +41,7 @@ internal static class Statuses
         {
             Published = 1,
             Received = 2,
-            Conflicts = 3,
+            Conflicts = 0,
             Diverged = 0,
             DigestMismatches = 0,
             OriginsWithGaps = 0,
