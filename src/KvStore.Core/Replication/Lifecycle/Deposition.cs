@@ -70,6 +70,9 @@ internal sealed class Deposition(
         if (context.Stage.IsPartlyTruncated || isDecided)
             context.Stage.Rebuild();
         context.Stage.EndTruncation();
+        // Another replica may be the first to found a generation, and this one would then load that.
+        if (isDecided && rebuild.CanBackUp)
+            context.Stage.BeginSetAside();
     }
 
     // A proposal is only for its claimant and that one's followers.
