@@ -14,6 +14,9 @@ internal sealed class Registrar(
     private long _registersAtMs;
     private ulong _leftGeneration;
 
+    // A process that has never got its clock reserved may have a full disk, so its writes must not wait.
+    private bool _hasEverRegistered;
+
     /// <summary>Why this replica last gave up its data, for the log; null if it never has.</summary>
     public string? RebuildReason { get; private set; }
 
@@ -195,7 +198,7 @@ internal sealed class Registrar(
         foreach (var other in peers.Registry.Entries)
             context.Clock.Observe(other.Clock);
         var (mayStamp, isFree) = (context.Reservation.MayStampOrExtend(), !IsEntryInUse());
-        context.AwaitsClockToRegister = isFree && !mayStamp && context.Stage.IsServing;
+        context.AwaitsClockToRegister = _hasEverRegistered && isFree && !mayStamp && context.Stage.IsServing;
         return mayStamp && isFree;
     }
 
@@ -209,7 +212,7 @@ internal sealed class Registrar(
 
     private void Register()
     {
-        peers.Registrations.HasRegistered = true;
+        peers.Registrations.HasRegistered = _hasEverRegistered = true;
         var (identity, donor) = (context.Identity, peers.Registrations.Donor);
         if (donor == ReplicaId.None && OwnEntry is { } earlier)
             donor = earlier.Donor;
