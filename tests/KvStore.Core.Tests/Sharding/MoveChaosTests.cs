@@ -1,5 +1,6 @@
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 using KvStore.Core.TestKit;
@@ -31,10 +32,16 @@ public sealed class MoveChaosTests
     {
         var random = new Random(seed);
         using var cluster = new GroupCluster(3, settings: new ReplicaSettings { Group = new() { MoveBytes = 60_000 } });
-        var (expected, maps) = (new Dictionary<string, string?>(), new Dictionary<long, string>());
+        var (writes, maps) = (new List<Written>(), new Dictionary<long, string>());
         var restarts = new Queue<Action>();
         cluster.Net.Loses = (_, _, _) => random.Next(40) == 0;
         cluster.Net.Lags = _ => random.Next(3) == 0;
+        // A lost leader's last writes were on no majority, so no client was told of them.
+        cluster.Net.Logged = (_, item) =>
+        {
+            if (item is TruncationItem dropped)
+                writes.RemoveAll(write => write.Origin == dropped.Origin && write.Number > dropped.End.Number);
+        };
         for (var step = 0; step < 12_000; step++)
         {
             var draw = random.Next(3_000);
@@ -47,7 +54,7 @@ public sealed class MoveChaosTests
             else if (draw < 8 && restarts.TryDequeue(out var restart))
                 restart();
             else if (draw < 100)
-                Write(cluster, random, expected, step);
+                Write(cluster, random, writes, step);
             else if (cluster.Net.UnderWay.Count == 0 || draw < 110)
                 cluster.Net.Tick();
             else
@@ -60,8 +67,11 @@ public sealed class MoveChaosTests
         cluster.Net.Run(5_000);
         cluster.Rebalance();
         cluster.Net.Run(3_000);
-        foreach (var (key, value) in expected)
+        foreach (var key in Enumerable.Range(0, Keys).Select(static number => $"k{number}"))
+        {
+            var value = writes.FindLast(write => write.Key == key)?.Value;
             cluster.Serving(key).Select(r => ReplicaCluster.Get(r, key)).ShouldBe([value, value, value], key);
+        }
         cluster.Net.Replicas.ShouldAllBe(static r => r.Groups.Self.StrayKeys == 0);
     }
 
@@ -73,7 +83,7 @@ public sealed class MoveChaosTests
         return () => cluster.Net.Join(cluster.Net.StartAgain(incarnation));
     }
 
-    private static void Write(GroupCluster cluster, Random random, Dictionary<string, string?> expected, int step)
+    private static void Write(GroupCluster cluster, Random random, List<Written> writes, int step)
     {
         var key = $"k{random.Next(Keys)}";
         if (cluster.Serving(key) is not { Count: > 0 } serving)
@@ -86,7 +96,8 @@ public sealed class MoveChaosTests
         cluster.Net.Turn(replica, r =>
         {
             ReplicaCluster.Set(r, key, $"v{step}");
-            expected[key] = random.Next(4) == 0 && r.Writes.Delete(GroupCluster.Bytes(key)) ? null : $"v{step}";
+            var value = random.Next(4) == 0 && r.Writes.Delete(GroupCluster.Bytes(key)) ? null : $"v{step}";
+            writes.Add(new(key, value, r.Incarnation, r.Status.LastNumber));
         });
     }
 
@@ -110,4 +121,6 @@ public sealed class MoveChaosTests
 
     private static string Describe(SlotMap map) =>
         $"{map.Move?.Attempt} {map.Move?.Phase} {map.Plan.Number} {map["g1"].Owned} / {map["g2"].Owned}";
+
+    private sealed record Written(string Key, string? Value, IncarnationId Origin, long Number);
 }

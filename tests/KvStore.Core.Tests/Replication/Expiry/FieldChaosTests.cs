@@ -27,8 +27,11 @@ public sealed class FieldChaosTests
 
     private static void Run(Random random)
     {
-        using var stage = new RenewalStage(Replicas, durable: true);
-        var (cluster, writers) = (stage.Cluster, stage.Cluster.Replicas.ToArray());
+        // A lost leader's last writes would be dropped, so one more replica leads, as the only voter.
+        using var stage = new RenewalStage(Replicas + 1, durable: true, takesVote: false);
+        var (cluster, writers) = (stage.Cluster, stage.Cluster.Replicas.Skip(1).ToArray());
+        cluster.Created = static writer => writer.Leadership.Declines = true;
+        Array.ForEach(writers, cluster.Created);
         // By field: 0 if it is deleted, and the highest time if it has no deadline.
         var deadlines = new long[random.Next(2) == 0 ? 4 : 40];
         for (var step = 0; step < 300; step++)

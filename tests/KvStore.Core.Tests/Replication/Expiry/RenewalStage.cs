@@ -9,9 +9,9 @@ namespace KvStore.Core.Tests.Replication.Expiry;
 /// <summary>A cluster, and the client commands that the tests of expiry run on its key "k".</summary>
 internal sealed class RenewalStage : IDisposable
 {
-    public RenewalStage(int replicas = 2, bool durable = false)
+    public RenewalStage(int replicas = 2, bool durable = false, bool takesVote = true)
     {
-        Cluster = new ReplicaCluster(replicas, new ReplicaSettings { Durable = durable });
+        Cluster = new ReplicaCluster(replicas, new ReplicaSettings { Durable = durable, TakesVote = takesVote });
         Cluster.Run(5_000);
     }
 

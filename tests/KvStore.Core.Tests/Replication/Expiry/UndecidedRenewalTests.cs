@@ -103,6 +103,8 @@ public sealed class UndecidedRenewalTests
             to == stage.N2.Incarnation && message is Accept or Mutations or DigestReply;
         Renew(stage, shape).State.ShouldBe(RoundState.Committed);
         Read(stage.N2, shape).ShouldBe("gone");
+        // Otherwise n2 would hand over to it.
+        stage.N3.Leadership.Declines = true;
         stage.Cluster.Kill(stage.N1);
         stage.Cluster.Loses = static (_, _, message) => message is DigestReply;
         stage.Cluster.Run(10_000);
