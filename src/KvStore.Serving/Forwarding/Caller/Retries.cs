@@ -192,11 +192,12 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
         // A client that has not read this error must not commit its transaction unguarded.
         if (context.Spec.Has(CommandFlags.Watches))
             context.Session.BreakWatch();
-        if (!error.StartsWith(Errors.NoLeader, StringComparison.Ordinal) && !Errors.IsOfMinority(error))
+        if (error.StartsWith(Errors.NoLeader, StringComparison.Ordinal) || Errors.IsOfMinority(error))
+            replica.Leadership.Forwards.Failed++;
+        else if (!error.StartsWith("NOQUORUM", StringComparison.Ordinal))
             return Verdict.Refuse(error, context.Spec.Role);
 
-        // Clients know NOLEADER as the reply to EXEC, without EXECABORT.
-        replica.Leadership.Forwards.Failed++;
+        // Clients know these errors as the reply to EXEC, without EXECABORT.
         if (context.Spec.Role == TransactionRole.Executes)
             context.Connections.Discard(context.Session);
         return Verdict.Refuse(error);
