@@ -89,16 +89,19 @@ public sealed class ConnectionStateTests : RoutingSpec
     [Fact]
     public void BCAST_covers_other_groups_and_goes_on_after_a_node_is_lost()
     {
-        Client.Resp("HELLO 3", "CLIENT TRACKING ON BCAST PREFIX k");
-        Groups.Connect("g2-1").Lines($"SET {Far} 1");
-        Groups.Run(100);
-        Client.TakePushes().ShouldBe($">2 $10 invalidate *1 ${Far.Length} {Far}");
-        Groups.Net.Kill(HostOfClient().Replica);
-        Groups.Run(2_000);
-        Client.TakePushes().ShouldStartWith(InvalidatesAll);
-        Groups.Connect("g1-1").Lines($"SET {Far} 2");
-        Groups.Run(100);
-        Client.TakePushes().ShouldEndWith(Far);
+        // The other two are a majority.
+        using var groups = new TestGroups(replicas: 3);
+        var (client, far) = (groups.Connect("g1-2"), groups.KeyOf("g2"));
+        client.Resp("HELLO 3", "CLIENT TRACKING ON BCAST PREFIX k");
+        groups.Connect("g2-1").Lines($"SET {far} 1");
+        groups.Run(100);
+        client.TakePushes().ShouldBe($">2 $10 invalidate *1 ${far.Length} {far}");
+        groups.Net.Kill(groups.Hosts.Single(static host => host.Remote.HasCallers).Replica);
+        groups.Run(2_000);
+        client.TakePushes().ShouldStartWith(InvalidatesAll);
+        groups.Connect("g1-1").Lines($"SET {far} 2").ShouldBe("OK");
+        groups.Run(100);
+        client.TakePushes().ShouldEndWith(far);
     }
 
     [Theory]
