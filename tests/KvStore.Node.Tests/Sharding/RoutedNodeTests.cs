@@ -27,7 +27,9 @@ public sealed class RoutedNodeTests : NodeSpec
     {
         await using var leader = await StartNodeAsync("kv.node.name = leader");
         await using var follower = await StartNodeAsync("kv.node.name = follower", join: leader);
-        await using var gateway = await StartNodeAsync(SecondGroup + "kv.node.name = gateway", join: follower);
+        await using var third = await StartNodeAsync("kv.node.name = third", join: follower);
+        await AwaitVotersAsync(leader, third);
+        await using var gateway = await StartNodeAsync(SecondGroup + "kv.node.name = gateway", join: third);
         await AwaitReplyContainingAsync(gateway, "KVSHARDS STATUS\n", "follower");
         var stopped = new TaskCompletionSource();
         Task[] clients = [.. Enumerable.Range(0, 4).Select(n => CountAsync(gateway, $"n{n}", stopped.Task))];
