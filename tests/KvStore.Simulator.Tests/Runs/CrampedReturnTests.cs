@@ -67,8 +67,7 @@ public sealed class CrampedReturnTests : IDisposable
             _stage.Cluster.Network.Cut(Node.Name, peer.Name);
             _stage.Cluster.Network.Cut(peer.Name, Node.Name);
         }
-        // A leader acknowledges no write until it has given up its term.
-        _stage.RunUntil(() => ReplicaOf(Node).Status.Term?.Leader != ReplicaOf(Node).Incarnation);
+        _stage.RunUntilOutOfTerm(Node);
     }
 
     private void RunUntil(Func<bool> isDone)

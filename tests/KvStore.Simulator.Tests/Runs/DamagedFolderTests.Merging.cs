@@ -21,6 +21,7 @@ public sealed partial class DamagedFolderTests
         stage.Ask(n1, $"SET k {Large} EX 60", $"HSET s f {Large}", "EXPIRE s 60", between);
         stage.Run(seconds: 1);
         stage.Cluster.Kill(n2);
+        stage.RunUntilOutOfTerm(n1);
         stage.Ask(n1, "CONSISTENCY one", "PERSIST k", "PERSIST s").ShouldBe("1");
         stage.Cluster.Kill(n1);
         stage.Run(seconds: 60);
@@ -44,6 +45,7 @@ public sealed partial class DamagedFolderTests
         var (n1, n2, n3) = (stage.Cluster.Machines[0], stage.Cluster.Machines[1], stage.Cluster.Machines[2]);
         stage.Cluster.Kill(n2);
         stage.Cluster.Kill(n3);
+        stage.RunUntilOutOfTerm(n1);
         foreach (var write in (string[])["SET session 1", "SET a unreadable", "SET a 1", "DEL session"])
         {
             stage.Ask(n1, "CONSISTENCY one", write);

@@ -122,6 +122,10 @@ internal sealed class FaultyDiskStage : IDisposable
             _queue.RunNext(end).ShouldBeTrue("the condition does not come true");
     }
 
+    /// <summary>A leader without a majority acknowledges no write, even at level one, until then.</summary>
+    public void RunUntilOutOfTerm(Machine machine) =>
+        RunUntil(() => ReplicaOf(machine).Status.Term?.Leader != ReplicaOf(machine).Incarnation);
+
     public void Dispose()
     {
         Cluster.Dispose();

@@ -118,11 +118,11 @@ public sealed class FaultyDiskTests
         refused.ShouldStartWith("MISCONF");
     }
 
-    // Under auto the request is repeated at the next leader, so it waits for the takeover.
+    // The request is repeated at the next leader, so it waits only for the takeover.
     [Theory]
-    [InlineData("auto", 1.5)]
-    [InlineData("no", 1)]
-    public void A_reply_does_not_wait_for_a_write_that_the_leader_cannot_log(string waitForCopy, double seconds)
+    [InlineData("auto")]
+    [InlineData("no")]
+    public void A_reply_does_not_wait_for_a_write_that_the_leader_cannot_log(string waitForCopy)
     {
         using var stage = new FaultyDiskStage(3);
         stage.Ask(stage.Leader, $"CONFIG SET wait-for-copy {waitForCopy}").ShouldBe("OK");
@@ -130,9 +130,9 @@ public sealed class FaultyDiskTests
         stage.Leader.Disk!.Capacity = stage.Leader.Disk.UsedBytes;
 
         stage.Ask(stage.Followers[0], "CONSISTENCY WRITE leader", $"APPEND large {new string('x', 600_000)}")
-            .ShouldContain("have been applied");
+            .ShouldBe("600000");
 
-        stage.LongestWait.ShouldBeLessThan(seconds);
+        stage.LongestWait.ShouldBeLessThan(1.5);
     }
 
     [Fact]
@@ -183,7 +183,8 @@ public sealed class FaultyDiskTests
     [Fact]
     public void If_all_disks_hang_the_error_names_them_and_not_the_voters()
     {
-        using var stage = new FaultyDiskStage(3);
+        // With terms, the leader has its term already, and the read needs no disk.
+        using var stage = new FaultyDiskStage(3, vary: static plan => plan with { HasTerms = false });
         foreach (var machine in stage.Cluster.Machines)
             Hang(machine);
 
