@@ -11,7 +11,8 @@ public sealed class CartSpecs : TestKit
     [Fact]
     public async Task Items_from_both_sides_of_a_partition_are_kept()
     {
-        await using var cluster = await KvTestCluster.StartAsync(3);
+        await using var cluster = await KvTestCluster.StartAsync(
+            3, static options => options.Hocon = "kv.consistency.without-majority = serve");
         var (here, there) = (CartsOn(cluster[0]), CartsOn(cluster[2]));
 
         cluster.Isolate(cluster[2]);

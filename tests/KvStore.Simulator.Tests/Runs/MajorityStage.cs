@@ -10,12 +10,12 @@ internal sealed class MajorityStage : IDisposable
 {
     public const string Refused = "READONLY no majority: ";
 
-    public MajorityStage(int nodes = 3, bool servesWithoutMajority = false)
+    public MajorityStage(int nodes = 3, bool servesWithoutMajority = false, int backlogBytes = 1 << 24)
     {
         Nodes = new(nodes, vary: plan => plan with
         {
             Disks = DiskFaults.None with { Losses = [PowerLoss.All] },
-            Replica = plan.Replica with { ServesWithoutMajority = servesWithoutMajority },
+            Replica = plan.Replica with { ServesWithoutMajority = servesWithoutMajority, BacklogBytes = backlogBytes },
         })
         {
             Levels = new(ConsistencyLevel.One, ConsistencyLevel.One, ConsistencyLevel.Leader),

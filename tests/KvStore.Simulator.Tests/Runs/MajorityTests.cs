@@ -71,6 +71,28 @@ public sealed class MajorityTests
     }
 
     [Fact]
+    public void Followers_that_are_both_in_a_sync_session_wait_for_their_leader_and_keep_the_database()
+    {
+        using var stage = new MajorityStage(backlogBytes: 1 << 16);
+        var (nodes, generation) = (stage.Nodes, ReplicaOf(stage.Leader).Status.Registry.Generation);
+        nodes.Ask(stage.Leader, "SET kept 1");
+        stage.CutOff(stage.Leader);
+        nodes.Send(stage.Leader, [.. Enumerable.Range(0, 300).Select(static i => $"SET k{i} {new string('x', 9_000)}")]);
+        nodes.Run(seconds: 0.1);
+        stage.Cluster.Network.MendAll();
+        var before = Array.ConvertAll(stage.Followers, static machine => ReplicaOf(machine).Data.EntryCount);
+        nodes.RunUntil(() => stage.Followers.Zip(before).All(static f => ReplicaOf(f.First).Data.EntryCount > f.Second));
+
+        stage.CutOff(stage.Leader);
+        nodes.Run(seconds: 5);
+        nodes.Ask(stage.Followers[0], "INCR n").ShouldContain($"wait for {stage.Leader.Name}");
+        stage.Heal();
+
+        stage.AllShouldAnswer("GET kept", "1");
+        stage.Cluster.Running.ShouldAllBe(machine => ReplicaOf(machine).Status.Registry.Generation == generation);
+    }
+
+    [Fact]
     public void A_leader_that_hears_no_majority_stops_answering_reads()
     {
         using var stage = new MajorityStage();

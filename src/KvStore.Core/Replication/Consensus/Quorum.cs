@@ -44,7 +44,7 @@ public sealed class Quorum
         _ballot = new(context, peers, stream.Causality, Electorate, Tail);
         Commits = new(context, peers, origins, Electorate, _ballot);
         _answers = new(context, peers, origins, _ballot, Commits);
-        _missing = new(context, peers, Electorate, leadership);
+        _missing = new(context, peers, origins, Electorate, leadership);
         _fence = new(context, origins, Tail, leadership);
         var takeovers = new Takeovers(context, peers, origins, Electorate, leadership);
         _proposer = new(context, peers, Electorate, leadership, Tail, _large, _voter, stream, takeovers, _ballot);

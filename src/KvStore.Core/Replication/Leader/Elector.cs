@@ -46,6 +46,7 @@ internal sealed class Elector
 {
     private readonly ReplicaContext _context;
     private readonly Peers _peers;
+    private readonly Origins _origins;
     private readonly SyncScheduler _scheduler;
     private readonly Connectivity _links;
     private readonly MedianTime _median;
@@ -63,7 +64,7 @@ internal sealed class Elector
     public Elector(
         ReplicaContext context, Peers peers, MutationStream stream, SyncScheduler scheduler, Connectivity links)
     {
-        (_context, _peers, _scheduler, _links) = (context, peers, scheduler, links);
+        (_context, _peers, _origins, _scheduler, _links) = (context, peers, stream.Origins, scheduler, links);
         _median = new(context, peers);
         _candidates = new(context, peers, links, _median, stream.Origins.Boundaries);
         _takeover = new(context, peers, stream.Causality, scheduler);
@@ -129,7 +130,7 @@ internal sealed class Elector
             // The leader's time decides when keys expire, so it must be trusted, and close to the peers' times.
             if (_scheduler.ClockFault is not null)
                 return false;
-            if (_median.IsOwnOff)
+            if (_median.IsOwnOff || _origins.HoldsPartOfTerm())
                 return false;
             return _context.Stage.AnswersClients && _peers.Guard.Refusal is null;
         }

@@ -56,6 +56,10 @@ internal sealed class Donors(ReplicaContext context, Peers peers)
     public bool HavePeersLostTheirData()
     {
         var heard = peers.All.Where(static p => p is { IsReachable: true, IsHeard: true }).ToList();
+        // With terms, the last leader has nothing to drop, so it can repair the others when it returns.
+        var others = peers.Registry.Current.Where(entry => entry.Name != context.Identity.Name);
+        if (context.Term is not null && others.Any(entry => !heard.Exists(p => p.Name == entry.Name)))
+            return false;
         var copies = heard.Where(p => p.Complete && !peers.HasDivergentHistory(p));
         return heard.Count > 0 && !copies.Any(p => p.Vector.CoversCollected(context.Watermark.Collected));
     }

@@ -87,6 +87,11 @@ internal sealed class Origins(ReplicaContext context, Registrations registration
         return progress?.SeenBeyond > boundary.End.Clock ? 1 : 0;
     }
 
+    /// <summary>
+    /// True while a sync session has brought only some of the last leader's writes. No boundary fits such a keyspace.
+    /// </summary>
+    public bool HoldsPartOfTerm() => context.Term is { } record && Find(record.Leader) is { HasOpenWritesBeyond: true };
+
     public bool HoldsBeyond(IncarnationId origin) => Find(origin)?.HoldsBeyond == true;
 
     /// <summary>

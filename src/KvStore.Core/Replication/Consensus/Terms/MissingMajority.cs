@@ -1,7 +1,8 @@
 namespace KvStore.Core.Replication.Consensus;
 
 /// <summary>Explains why this replica has no leader and cannot expect one.</summary>
-internal sealed class MissingMajority(ReplicaContext context, Peers peers, Electorate electorate, Leadership leadership)
+internal sealed class MissingMajority(
+    ReplicaContext context, Peers peers, Origins origins, Electorate electorate, Leadership leadership)
 {
     /// <summary>Null while it has a leader, or an election can succeed.</summary>
     public string? Cause
@@ -10,7 +11,7 @@ internal sealed class MissingMajority(ReplicaContext context, Peers peers, Elect
         {
             if (!context.NeedsMajority || !context.Stage.IsServing || HasLeader)
                 return null;
-            return peers.Health.HasLostMajority ? DescribeMinority() : DescribeDoubt();
+            return peers.Health.HasLostMajority ? DescribeMinority() : DescribeDoubt() ?? DescribePartialCopy();
         }
     }
 
@@ -41,6 +42,13 @@ internal sealed class MissingMajority(ReplicaContext context, Peers peers, Elect
         if (inDoubt.Count == 0 || !Takeovers.MayLackWrites(electorate.Total, absent.Count, inDoubt.Count))
             return null;
         return $"{Names(inDoubt)} lost power and may lack acknowledged writes, so the voters wait for {Names(absent)}";
+    }
+
+    private string? DescribePartialCopy()
+    {
+        if (!origins.HoldsPartOfTerm() || peers.All.Any(peer => peers.IsLive(peer) && peer.Leader.IsEligible))
+            return null;
+        return Absent.Any() ? $"the voters have only a part of the last writes, and wait for {Names(Absent)}" : null;
     }
 
     private bool IsInContact(RegisteredReplica voter) =>

@@ -9,9 +9,12 @@ internal sealed class Takeovers(
     /// <summary>Only a replica that is away keeps an origin open. A status has 10 KB of these at most.</summary>
     private const int MaxBoundaries = 256;
 
-    /// <summary>True unless this replica has yet to act on a boundary (<see cref="Deposition"/>).</summary>
-    public bool IsWithinBoundaries =>
-        origins.Boundaries.Decided.All(boundary => boundary.Origin != Self && origins.CountBeyond(boundary) == 0);
+    /// <summary>
+    /// True unless this replica has writes beyond a boundary, or beyond the one that it would set. The other replicas
+    /// repair their keys from the leader (<see cref="Deposition"/>).
+    /// </summary>
+    public bool IsWithinBoundaries => !origins.HoldsPartOfTerm()
+        && origins.Boundaries.Decided.All(boundary => boundary.Origin != Self && origins.CountBeyond(boundary) == 0);
 
     private IncarnationId Self => context.Identity.Incarnation;
 
