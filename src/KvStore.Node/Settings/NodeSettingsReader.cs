@@ -74,9 +74,7 @@ internal static class NodeSettingsReader
                 LeaderTimeoutMs = Milliseconds(config, "kv.consistency.leader-timeout", 1_500, 10_000),
                 CopyMode = CopyModes.Read(config),
                 ServesWithoutMajority = WithoutMajority.Serves(config),
-                FollowClientsMs = config.ReadSwitch("kv.consistency.leader-follows-clients")
-                    ? ReplicaSettings.UsualFollowClientsMs
-                    : 0,
+                FollowClientsMs = ReadFollowClients(config),
                 Name = Text(config, "kv.node.name"),
                 MemoryLimitBytes = MemoryLimit(config),
                 ValuesInMemoryBytes = ValuesInMemory(config, isDurable: durability is not null),
@@ -94,6 +92,9 @@ internal static class NodeSettingsReader
             },
         };
     }
+
+    private static long ReadFollowClients(Config config) =>
+        config.ReadSwitch("kv.consistency.leader-follows-clients") ? ReplicaSettings.UsualFollowClientsMs : 0;
 
     private static RequestLimits ReadLimits(Config config) => new()
     {
