@@ -113,7 +113,9 @@ public sealed partial class ErrorPageTests
     [Fact]
     public void The_reference_lists_exactly_the_error_codes_in_the_source_of_the_server()
     {
-        var commands = KvStore.Commands.StoreCommands.Table.All.Select(static c => c.Name.ToUpperInvariant());
+        // READONLY is a command and a code.
+        var commands = KvStore.Commands.StoreCommands.Table.All.Select(static c => c.Name.ToUpperInvariant())
+            .Where(static name => name != "READONLY");
         var words =
             from project in Directory.EnumerateDirectories(Path.Combine(Repository.Root, "src"))
             where Path.GetFileName(project) is not ("KvStore.Cli" or "KvStore.Client" or "KvStore.Migration")
