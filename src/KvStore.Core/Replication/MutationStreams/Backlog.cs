@@ -146,6 +146,11 @@ public sealed class Backlog(long maxBytes)
         return messages;
     }
 
+    /// <summary>Whether <see cref="EndingAt"/> would find any, without copying them.</summary>
+    internal bool HasEndingAt(IncarnationId origin, long last) =>
+        NewestFirst((from, number) => from == origin && number == last).Any()
+        || _receipts.Any(message => message.Origin == origin && message.Last == last);
+
     // Each message ends with its size, so that the ring can be read backwards.
     private static int SizeOf(int recordBytes) => HeaderBytes + recordBytes + sizeof(int);
 

@@ -234,7 +234,7 @@ internal sealed partial class MutationStream
         if (origin == _ownReceiptsOf || !CopyWait.HasBoundaries)
             return;
         var last = origin == context.Identity.Incarnation ? 0 : Origins.AppliedOf(origin);
-        if (last == 0 || _backlog.EndingAt(origin, last).Count > 0)
+        if (last == 0 || _backlog.HasEndingAt(origin, last))
             return;
         if (live.Find(peer => peer.Vector[origin].Number >= last) is not { } donor)
             return;
