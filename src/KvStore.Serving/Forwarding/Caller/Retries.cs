@@ -67,7 +67,7 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
             return Refuse(Errors.GroupDown(group), ref context);
 
         if (target == Target.Leader && MissingMajority(group, missingMs) is { } gap)
-            return Refuse(Errors.NoMajorityPrefix + gap + Errors.NoMajorityRemedies, ref context);
+            return Refuse(NoMajority(gap), ref context);
 
         // A client that is blocked anyway outlasts a slow election.
         if (missingMs < PatienceMs(group, target) || IsBlockedAnyway(context.Session))
@@ -128,8 +128,14 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
         _change.Raise();
     }
 
-    private string NoLeader(string group, Target target) =>
-        target == Target.Round ? RoundErrors.OfNoLeader(replica, group) : Errors.NoLeader;
+    private static string NoMajority(string cause) => Errors.NoMajorityPrefix + cause + Errors.NoMajorityRemedies;
+
+    private string NoLeader(string group, Target target)
+    {
+        if (target == Target.Round)
+            return RoundErrors.OfNoLeader(replica, group);
+        return group == _groups.Name && replica.Quorum.Refusal is { } gap ? NoMajority(gap) : Errors.NoLeader;
+    }
 
     private string? RefusalAfter(Bounce bounce, int count)
     {
