@@ -46,6 +46,8 @@ internal sealed record Partition(Fill Fill, bool IsBrief) : Operation
         trial.Data.FollowEvictions(duringWrites: false);
         var before = Forgotten();
         deployment.Site.SetCutOff(node, isCutOff: true);
+        // Until then, a leader's writes would wait for a majority, also at level one.
+        deployment.Site.Await(() => HasNoticed() ? null : "the node does not notice that it has no majority");
         trial.Replies.IsLocal = true;
         Fill.Send(trial);
         trial.Replies.IsLocal = false;
@@ -59,6 +61,8 @@ internal sealed record Partition(Fill Fill, bool IsBrief) : Operation
         if (maySetAside && deployment.Figure(node, "set_aside_backups") > files)
             new Flush(node, Database: null).Run(trial);
         trial.Data.FollowEvictions(duringWrites: true);
+
+        bool HasNoticed() => deployment.Call(node, "INFO", "doctor").Text!.Contains("reaches 1 of");
 
         long Forgotten() => deployment.ForgottenByPeerOf(node);
     }

@@ -11,7 +11,7 @@ internal sealed class SteadyWriter
     private readonly Task<int> _writes;
     private volatile bool _isStopping;
 
-    /// <summary>Starts to write. At a node that may lose its majority, it repeats what is refused or in doubt.</summary>
+    /// <summary>At a node that may lose its majority, it repeats what is refused or in doubt.</summary>
     public SteadyWriter(RoutedNode node, bool mayBeCutOff = false) => _writes = RunAsync(node, mayBeCutOff);
 
     /// <summary>Returns how many keys were acknowledged; throws after an error reply or a lost connection.</summary>
@@ -21,28 +21,40 @@ internal sealed class SteadyWriter
         return _writes;
     }
 
-    private static bool IsOfCut(string? reply) => reply?.Split(' ') is ["ERR", "READONLY" or "TIMEOUT" or "LOADING", ..];
+    private static bool IsOfCut(string? reply) =>
+        reply?.Split(' ') is ["ERR", "READONLY" or "TIMEOUT" or "NOLEADER" or "LOADING", ..];
 
     private async Task<int> RunAsync(RoutedNode node, bool mayBeCutOff)
     {
+        using var timer = new PeriodicTimer(Interval);
+        var (count, isDone) = (0, false);
+        while (!isDone)
+            (count, isDone) = await WriteAsync(node, mayBeCutOff, count, timer);
+        return count;
+    }
+
+    // Ends at the first error of a cut, after which the node may close the connection.
+    private async Task<(int Count, bool IsDone)> WriteAsync(
+        RoutedNode node, bool mayBeCutOff, int count, PeriodicTimer timer)
+    {
         await using var stream = await node.ConnectAsync();
         using var reader = new StreamReader(stream);
-        using var timer = new PeriodicTimer(Interval);
-        var (count, isInDoubt) = (0, false);
-        while ((!_isStopping || isInDoubt) && await timer.WaitForNextTickAsync())
+        do
         {
-            isInDoubt = false;
+            await timer.WaitForNextTickAsync();
             var key = $"n{node.Host}:{count}";
             await stream.WriteAsync(Encoding.ASCII.GetBytes($"SET {key} {count}\nGET {key}\n"));
             foreach (var expected in (string[])["OK", $"{count}"])
             {
                 var reply = await reader.ReadLineAsync().WaitAsync(ProductProcess.Patience);
-                isInDoubt |= mayBeCutOff && IsOfCut(reply);
-                if (reply != expected && !isInDoubt)
+                if (mayBeCutOff && IsOfCut(reply))
+                    return (count, IsDone: false);
+                if (reply != expected)
                     throw new InvalidOperationException($"{key}: '{reply}' instead of '{expected}'\n{node.Output}");
             }
-            count += isInDoubt ? 0 : 1;
+            count++;
         }
-        return count;
+        while (!_isStopping);
+        return (count, IsDone: true);
     }
 }

@@ -26,6 +26,7 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
             for (var i = 1; i <= nodes; i++)
                 await cluster.AddAsync(cluster._nodes.Take(1), more: []);
             await cluster.WaitUntilReadyAsync();
+            await cluster.UntilVotesAreTakenAsync();
             return cluster;
         }
         catch
@@ -43,6 +44,15 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
 
     /// <summary>Starts one more node, without data; it may still be loading.</summary>
     public Task<NodeUnderTest> AddAsync(params string[] more) => AddAsync(_nodes, more);
+
+    // Until the newest node votes, the loss of an earlier one leaves no majority.
+    private async Task UntilVotesAreTakenAsync()
+    {
+        foreach (var node in Enumerable.Reverse(_nodes))
+            await Eventually.AreTrueAsync(
+                async () => await node.AskAsync("KVDATA VOTERS PENDING") == "(nil)",
+                () => $"{node.Name} waits for a change of voters:\n{node.Output}");
+    }
 
     private async Task<NodeUnderTest> AddAsync(IEnumerable<NodeUnderTest> seeds, string[] more)
     {

@@ -51,14 +51,14 @@ public sealed class FailureTests
     public async Task Writes_do_not_wait_for_a_killed_node_to_be_detected()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(
-            2, "--set", "akka.cluster.failure-detector.acceptable-heartbeat-pause=1h");
+            3, "--set", "akka.cluster.failure-detector.acceptable-heartbeat-pause=1h");
         var survivor = cluster.Nodes[0];
         await cluster.Nodes[1].KillAsync();
 
         var replies = await survivor.AskAllAsync(Enumerable.Range(0, 1000).Select(static i => $"SET after:{i} kill"));
 
         replies.ShouldAllBe(static reply => reply == "OK");
-        (await survivor.InfoAsync())["kvstore_members_reachable"].ShouldBe("2", "the failure is not detected yet");
+        (await survivor.InfoAsync())["kvstore_members_reachable"].ShouldBe("3", "the failure is not detected yet");
     }
 
     [Theory]

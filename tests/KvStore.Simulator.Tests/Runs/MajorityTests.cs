@@ -77,11 +77,12 @@ public sealed class MajorityTests
         var (nodes, generation) = (stage.Nodes, ReplicaOf(stage.Leader).Status.Registry.Generation);
         nodes.Ask(stage.Leader, "SET kept 1");
         stage.CutOff(stage.Leader);
-        nodes.Send(stage.Leader, [.. Enumerable.Range(0, 300).Select(static i => $"SET k{i} {new string('x', 9_000)}")]);
+        var value = new string('x', 9_000);
+        nodes.Send(stage.Leader, [.. Enumerable.Range(0, 300).Select(i => $"SET k{i} {value}")]);
         nodes.Run(seconds: 0.1);
         stage.Cluster.Network.MendAll();
-        var before = Array.ConvertAll(stage.Followers, static machine => ReplicaOf(machine).Data.EntryCount);
-        nodes.RunUntil(() => stage.Followers.Zip(before).All(static f => ReplicaOf(f.First).Data.EntryCount > f.Second));
+        var before = ReplicaOf(stage.Followers[0]).Data.EntryCount;
+        nodes.RunUntil(() => stage.Followers.All(machine => ReplicaOf(machine).Data.EntryCount > before));
 
         stage.CutOff(stage.Leader);
         nodes.Run(seconds: 5);

@@ -17,7 +17,8 @@ public partial class OneCopyTests
 
             _stage.Run(seconds: 0.3);
             replies.ShouldBe(["2"]);
-            _stage.Ask(_leader, "INFO replication").ShouldContain("wait_for_copy:alone\r\nwait_for_copy_timeouts:1\r\n");
+            _stage.Ask(_leader, "INFO replication")
+                .ShouldContain("wait_for_copy:alone\r\nwait_for_copy_timeouts:1\r\n");
             _stage.Ask(_leader, "INFO doctor").ShouldContain("replies without a copy");
 
             _stage.Cluster.Start(_followers[0]);
