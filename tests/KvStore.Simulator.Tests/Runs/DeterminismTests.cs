@@ -68,7 +68,8 @@ public sealed partial class DeterminismTests
             Path.GetTempPath(), ("DOTNET_TieredCompilation", "0"), ("DOTNET_gcServer", "1"), ("TZ", "Asia/Tokyo"));
         var hash = await first;
         hash.ShouldBe(await second);
-        hash.ShouldBe(Simulation.Run(PlanGenerator.Draw(Seed)).Hash.ToString("x16", CultureInfo.InvariantCulture));
+        var here = Simulation.Run(PlanArguments.Parse("")(Seed));
+        hash.ShouldBe(here.Hash.ToString("x16", CultureInfo.InvariantCulture));
     }
 
     private static async Task<string> Replay(string folder, params (string Name, string Value)[] environment)

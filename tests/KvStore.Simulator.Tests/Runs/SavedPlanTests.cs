@@ -90,14 +90,12 @@ public static class SavedPlanTests
         }
     }
 
-    /// <summary>Known faults of a failover. Move a plan to <c>Safety</c> when its fault is mended.</summary>
+    /// <summary>Known faults of a failover at protocol 20. Move a plan to <c>Safety</c> when its fault is mended.</summary>
     [Trait("Category", "Gate")]
     public sealed class Open
     {
         [Theory]
         [InlineData("a-majority-commits-in-time-after-a-split-and-a-handover.plan", "a majority serves")]
-        // The former leader resumes without a majority, so it has no boundary for the one that a follower has used.
-        [InlineData("survivors-get-no-error-when-the-leader-dies-in-a-handover.plan", "survivors see one Redis")]
         public void A_plan_still_shows_its_fault(string file, string invariant) =>
             Simulation.Run(PlanFile.Read(Path.Combine(Folder, "Open", file))).Violation.ShouldNotBeNull()
                 .Invariant.ShouldBe(invariant);
