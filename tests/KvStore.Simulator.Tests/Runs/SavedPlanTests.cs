@@ -90,7 +90,7 @@ public static class SavedPlanTests
         }
     }
 
-    /// <summary>Known faults of a failover at protocol 20. Move a plan to <c>Safety</c> when its fault is mended.</summary>
+    /// <summary>Known faults at protocol 20. Move a plan to <c>Safety</c> when its fault is mended.</summary>
     [Trait("Category", "Gate")]
     public sealed class Open
     {
