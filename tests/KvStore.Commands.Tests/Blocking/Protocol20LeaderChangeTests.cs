@@ -18,6 +18,22 @@ public sealed class Protocol20LeaderChangeTests : IDisposable
     public void Dispose() => _cluster.Dispose();
 
     [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Waiters_survive_a_crash_of_the_leader_and_keep_their_deadline(int node)
+    {
+        var (served, timed) = (_cluster.Send(node, "BLPOP q 0"), _cluster.Send(node, "BLPOP other 7"));
+
+        Network.Crash(_cluster[0].Replica);
+        _cluster.Pass(7_000);
+        _cluster.Send(2, "RPUSH q a");
+        (served.Replies, timed.Replies).ShouldBe(("q a", ""));
+        _cluster.Pass(100);
+
+        timed.Replies.ShouldBe("(nil)");
+    }
+
+    [Theory]
     [InlineData("RPUSH q a b", "BLPOP q 0", "LLEN q")]
     [InlineData("RPUSH q a b", "BLMOVE q r LEFT LEFT 0", "LLEN q")]
     [InlineData("ZADD q 1 a 2 b", "BZPOPMIN q 0", "ZCARD q")]
@@ -56,6 +72,16 @@ public sealed class Protocol20LeaderChangeTests : IDisposable
         served.Replies.ShouldContain(LeaderLost);
         _cluster.Send(1, "RPUSH idle b");
         other.Replies.ShouldBe("idle b");
+    }
+
+    [Fact]
+    public void A_waiter_on_a_node_that_is_cut_off_gets_an_error_because_the_leader_may_serve_it()
+    {
+        var (waiter, node) = (_cluster.Send(2, "BLPOP q 0"), _cluster[2].Replica.Incarnation);
+        Network.Loses = (from, to, _) => HasPopped && (from == node || to == node);
+        _cluster.Ask(0, "RPUSH q a", "LLEN q").ShouldBe("1 0");
+        _cluster.Pass(5_000);
+        waiter.Replies.ShouldContain(LeaderLost);
     }
 
     [Fact]

@@ -91,14 +91,27 @@ public sealed class FailureTests : RoutingSpec
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void The_unknown_outcome_of_one_part_of_a_write_is_not_hidden_by_another_without_a_quorum(bool isFirst)
+    [InlineData(true, false)]
+    [InlineData(false, false)]
+    [InlineData(true, true)]
+    [InlineData(false, true)]
+    public void The_unknown_outcome_of_one_part_of_a_write_is_not_hidden_by_another_without_a_quorum(
+        bool isFirst, bool isBusy)
     {
         Client.Lines("CONSISTENCY linearizable", $"SET {Far} 0").ShouldBe("OK OK");
-        // The second group has a term and proposes its part. The first gets no term.
+        // The second group has a term and proposes its part. The first gets no term, or cannot end the round
+        // before. Only then does its leader answer with an error of its own.
         Groups.Net.Loses = static (_, _, message) => message is Accepted or Promise;
-        Groups["g1-1"].Turn(() => Groups["g1-1"].Replica.Leadership.MoveTo("g1-2").ShouldBeNull());
+        if (isBusy)
+        {
+            var other = Groups.Connect("g1-1");
+            other.Lines("CONSISTENCY linearizable").ShouldBe("OK");
+            other.Begin($"SET {{{Near}}}:other 1");
+        }
+        else
+        {
+            Groups["g1-1"].Turn(() => Groups["g1-1"].Replica.Leadership.MoveTo("g1-2").ShouldBeNull());
+        }
         Groups.Run(300);
         Client.Lines(isFirst ? $"MSET {Far} 1 {Near} 1" : $"MSET {Near} 1 {Far} 1").ShouldStartWith("ERR TIMEOUT");
 

@@ -135,6 +135,24 @@ public sealed class FaultyDiskTests
         stage.LongestWait.ShouldBeLessThan(1.5);
     }
 
+    // Only under auto is the request repeated at the next leader.
+    [Theory]
+    [InlineData("auto", 1.5)]
+    [InlineData("no", 1)]
+    public void At_protocol_20_a_reply_does_not_wait_for_a_write_that_the_leader_cannot_log(
+        string waitForCopy, double seconds)
+    {
+        using var stage = new FaultyDiskStage(3, vary: static plan => plan with { HasTerms = false });
+        stage.Ask(stage.Leader, $"CONFIG SET wait-for-copy {waitForCopy}").ShouldBe("OK");
+        stage.Run(seconds: 1);
+        stage.Leader.Disk!.Capacity = stage.Leader.Disk.UsedBytes;
+
+        stage.Ask(stage.Followers[0], "CONSISTENCY WRITE leader", $"APPEND large {new string('x', 600_000)}")
+            .ShouldContain("have been applied");
+
+        stage.LongestWait.ShouldBeLessThan(seconds);
+    }
+
     [Fact]
     public void A_hung_follower_refuses_its_own_writes_and_is_named_at_level_all()
     {

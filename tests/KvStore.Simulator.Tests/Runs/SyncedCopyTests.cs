@@ -34,10 +34,12 @@ public sealed class SyncedCopyTests
         }
     }
 
-    [Fact]
-    public void Under_fsync_always_a_reply_waits_until_one_peer_has_synced()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Under_fsync_always_a_reply_waits_until_one_peer_has_synced(bool hasTerms)
     {
-        using var stage = Begin(FsyncPolicy.Always);
+        using var stage = Begin(FsyncPolicy.Always, hasTerms);
         stage.Followers[0].Disk!.Stall(TimeSpan.FromSeconds(0.3));
         stage.Followers[1].Disk!.Stall(TimeSpan.FromSeconds(1));
 
@@ -84,9 +86,9 @@ public sealed class SyncedCopyTests
         replies.ShouldBe(["1"]);
     }
 
-    private static FaultyDiskStage Begin(FsyncPolicy fsync)
+    private static FaultyDiskStage Begin(FsyncPolicy fsync, bool hasTerms = true)
     {
-        var stage = new FaultyDiskStage(3, fsync);
+        var stage = new FaultyDiskStage(3, fsync, vary: plan => plan with { HasTerms = hasTerms });
         stage.Ask(stage.Leader, "CONFIG SET wait-for-copy yes", "SET n 0").ShouldBe("OK");
         SlowFollowersDown(stage);
         return stage;

@@ -58,10 +58,12 @@ public sealed class ProposerTests
         stage.Client.Append(stage.N2, "k", "!").ShouldBe("v!");
     }
 
-    [Fact]
-    public void A_tail_that_a_lost_leader_has_left_is_decided_without_a_request()
+    [Theory]
+    [InlineData(ProtocolVersion.Oldest)]
+    [InlineData(ProtocolVersion.Newest)]
+    public void A_tail_that_a_lost_leader_has_left_is_decided_without_a_request(byte protocol)
     {
-        using var stage = WithTerm();
+        using var stage = WithTerm(settings: new() { NewestProtocol = protocol });
         stage.Isolate(stage.N2, static (_, message) => Replicates(message));
         stage.Propose(stage.N1, "v");
         stage.Cluster.Kill(stage.N1);

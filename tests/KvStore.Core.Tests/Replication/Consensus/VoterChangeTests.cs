@@ -186,8 +186,8 @@ public sealed class VoterChangeTests
         stage.Cluster.AheadMs[stage.N1] = 50_000;
         var old = Enumerable.Range(0, 10).SelectMany(_ => stage.CollectPromises()).First().Term;
 
-        // No term begins while n2 lives.
-        stage.Cluster.Loses = static (_, _, message) => message is Prepare { Term.Clock: > 0 };
+        // No term begins while n2 lives. An entry of that term would tell n3 of it.
+        stage.Cluster.Loses = static (_, _, message) => message is Prepare { Term.Clock: > 0 } or Accept;
         stage.Cluster.Run(500);
         stage.Cluster.Crash(stage.N1);
         stage.ChangeVoters(stage.N3, "n4", "n2", runMs: 10_000);

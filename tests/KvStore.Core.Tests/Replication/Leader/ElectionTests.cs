@@ -6,10 +6,10 @@ namespace KvStore.Core.Tests.Replication.Leader;
 
 public sealed class ElectionTests : IDisposable
 {
-    private readonly ReplicaCluster _cluster = new(0);
-    private readonly Replica _n1;
-    private readonly Replica _n2;
-    private readonly Replica _n3;
+    private ReplicaCluster _cluster = new(0);
+    private Replica _n1;
+    private Replica _n2;
+    private Replica _n3;
 
     public ElectionTests() => (_n1, _n2, _n3) = (Start(), Start(), Start());
 
@@ -34,9 +34,14 @@ public sealed class ElectionTests : IDisposable
         _n3.Leadership.LeaderName.ShouldBe("n2");
     }
 
-    [Fact]
-    public void A_new_leader_first_fetches_what_only_another_follower_got_from_the_old_one()
+    [Theory]
+    [InlineData(ProtocolVersion.Oldest)]
+    [InlineData(ProtocolVersion.Newest)]
+    public void A_new_leader_first_fetches_what_only_another_follower_got_from_the_old_one(byte protocol)
     {
+        StartOverAt(protocol);
+        // Otherwise the claimant also waits for the writes up to the boundary that it proposes.
+        _cluster.TurnCopiesOff();
         _cluster.Loses = (_, to, message) => message is Mutations or DigestReply && to == _n2.Incarnation;
         _cluster.Turn(_n1, static r => ReplicaCluster.Set(r, "counter", "7"));
         _cluster.DeliverAll();
@@ -107,9 +112,12 @@ public sealed class ElectionTests : IDisposable
         Leaders().ShouldHaveSingleItem();
     }
 
-    [Fact]
-    public void A_successor_first_fetches_a_value_that_had_expired_on_it_when_the_renewal_arrived()
+    [Theory]
+    [InlineData(ProtocolVersion.Oldest)]
+    [InlineData(ProtocolVersion.Newest)]
+    public void A_successor_first_fetches_a_value_that_had_expired_on_it_when_the_renewal_arrived(byte protocol)
     {
+        StartOverAt(protocol);
         RenewTooLateFor(_n2);
         _cluster.Turn(_n1, static r => r.Leadership.MoveTo("n2"));
         for (var step = 0; step < 1_000 && !_n2.Leadership.IsLeading; step++)
@@ -293,6 +301,14 @@ public sealed class ElectionTests : IDisposable
 
         Leaders().ShouldBe([_n2]);
         (ReplicaCluster.Get(_n2, "a"), ReplicaCluster.Get(_n1, "b")).ShouldBe(("1", "2"));
+    }
+
+    // At protocol 21 the promises of a majority guard a takeover too, and would hide a broken rule of protocol 20.
+    private void StartOverAt(byte protocol)
+    {
+        _cluster.Dispose();
+        _cluster = new(0, new() { NewestProtocol = protocol });
+        (_n1, _n2, _n3) = (Start(), Start(), Start());
     }
 
     private Replica Start()

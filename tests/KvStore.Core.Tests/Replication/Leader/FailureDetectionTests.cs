@@ -8,10 +8,10 @@ namespace KvStore.Core.Tests.Replication.Leader;
 /// <summary>How soon the followers n2 and n3 replace their leader n1.</summary>
 public sealed class FailureDetectionTests : IDisposable
 {
-    private readonly ReplicaCluster _cluster = new(0);
-    private readonly Replica _n1;
-    private readonly Replica _n2;
-    private readonly Replica _n3;
+    private ReplicaCluster _cluster = new(0);
+    private Replica _n1;
+    private Replica _n2;
+    private Replica _n3;
 
     public FailureDetectionTests() => (_n1, _n2, _n3) = (Start(), Start(), Start());
 
@@ -55,9 +55,12 @@ public sealed class FailureDetectionTests : IDisposable
         ReplicaCluster.Get(_n2, "counter").ShouldBe("7");
     }
 
-    [Fact]
-    public void A_follower_whose_connections_are_all_refused_for_a_moment_does_not_lead_itself()
+    [Theory]
+    [InlineData(ProtocolVersion.Oldest)]
+    [InlineData(ProtocolVersion.Newest)]
+    public void A_follower_whose_connections_are_all_refused_for_a_moment_does_not_lead_itself(byte protocol)
     {
+        StartOverAt(protocol);
         _cluster.Loses = (from, to, _) => from == _n2.Incarnation || to == _n2.Incarnation;
         ReportStopped(_n1, _n2);
         ReportStopped(_n3, _n2);
@@ -113,6 +116,14 @@ public sealed class FailureDetectionTests : IDisposable
 
         cluster.Run(800);
         cluster.Replicas.Count(static r => r.Leadership.IsLeading).ShouldBe(1);
+    }
+
+    // At protocol 21 the promises of a majority guard a takeover too, and would hide a broken rule of protocol 20.
+    private void StartOverAt(byte protocol)
+    {
+        _cluster.Dispose();
+        _cluster = new(0, new() { NewestProtocol = protocol });
+        (_n1, _n2, _n3) = (Start(), Start(), Start());
     }
 
     private Replica Start()

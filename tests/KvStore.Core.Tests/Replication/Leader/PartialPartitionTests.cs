@@ -51,10 +51,12 @@ public sealed class PartialPartitionTests
         net.LongestPauseMs(2, 3, 4).ShouldBeLessThan(PromisedMs);
     }
 
-    [Fact]
-    public void A_candidate_that_has_to_wait_claims_the_role_before_its_followers_do()
+    [Theory]
+    [InlineData(ProtocolVersion.Oldest)]
+    [InlineData(ProtocolVersion.Newest)]
+    public void A_candidate_that_has_to_wait_claims_the_role_before_its_followers_do(byte protocol)
     {
-        using var net = new FaultyNetwork(5);
+        using var net = new FaultyNetwork(5, new() { NewestProtocol = protocol });
         var claimants = new HashSet<IncarnationId>();
         net.Links(5, [2, 3, 4], message =>
         {
@@ -153,10 +155,12 @@ public sealed class PartialPartitionTests
         net.Moves(1).ShouldBe(10);
     }
 
-    [Fact]
-    public void A_leader_without_a_majority_does_not_win_back_a_follower_that_has_just_lost_it()
+    [Theory]
+    [InlineData(ProtocolVersion.Oldest)]
+    [InlineData(ProtocolVersion.Newest)]
+    public void A_leader_without_a_majority_does_not_win_back_a_follower_that_has_just_lost_it(byte protocol)
     {
-        using var net = new FaultyNetwork(5);
+        using var net = new FaultyNetwork(5, new() { NewestProtocol = protocol });
         net.Cut(1, 3, 4, 5);
         net.Run(1_600);
         net.Links(1, [3], static _ => 0);
@@ -236,10 +240,12 @@ public sealed class PartialPartitionTests
         net.LongestPauseMs(1, 2).ShouldBeLessThanOrEqualTo(300);
     }
 
-    [Fact]
-    public void A_paused_leader_does_not_lead_while_it_reads_the_messages_that_have_queued_up()
+    [Theory]
+    [InlineData(ProtocolVersion.Oldest)]
+    [InlineData(ProtocolVersion.Newest)]
+    public void A_paused_leader_does_not_lead_while_it_reads_the_messages_that_have_queued_up(byte protocol)
     {
-        using var net = new FaultyNetwork(3);
+        using var net = new FaultyNetwork(3, new() { NewestProtocol = protocol });
         net.Run(2_000);
         var (cluster, paused) = (net.Cluster, net[1]);
         for (var tick = 0; tick < 30; tick++)

@@ -160,9 +160,13 @@ public sealed class JoinTests
         var origin = cluster.Replicas[0];
         var before = cluster.Replicas.ToDictionary(
             static r => r, static r => (r.Status.Counters.Received, r.Status.Counters.Applied));
+        // The counters miss a repeat, because a replica drops it before it counts.
+        var published = 0L;
+        cluster.Published = message => published += message.Count;
         for (var i = 0; i < 30; i++)
             cluster.Turn(origin, r => ReplicaCluster.Set(r, "key:" + i, "v"));
         cluster.DeliverAll();
+        published.ShouldBe(30);
         origin.Status.Counters.Published.ShouldBe(30);
         foreach (var peer in cluster.Replicas.Skip(1))
         {

@@ -1,4 +1,5 @@
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.Messages;
 using KvStore.Core.TestKit;
 using KvStore.Core.Tests.Replication.Consensus;
 using KvStore.Core.Tests.Replication.Tombstones;
@@ -8,16 +9,23 @@ namespace KvStore.Core.Tests.Replication.Lifecycle;
 /// <summary>A copy of n1's folder, from when it was alone, runs apart with a non-voter, and meets n2 and n3.</summary>
 public sealed class OldCopyTests
 {
+    // At protocol 21 the copy takes a term of its own, and that fork rules out its witnesses anyway.
     [Theory]
     [InlineData(10, true, false)]
     [InlineData(10, true, true)]
     [InlineData(10, false, true)]
     [InlineData(0, false, true)]
     [InlineData(10, true, false, true)]
+    [InlineData(10, true, false, false, ProtocolVersion.Oldest)]
+    [InlineData(10, true, true, false, ProtocolVersion.Oldest)]
+    [InlineData(10, false, true, false, ProtocolVersion.Oldest)]
+    [InlineData(0, false, true, false, ProtocolVersion.Oldest)]
+    [InlineData(10, true, false, true, ProtocolVersion.Oldest)]
     public void The_majority_keeps_its_data_and_commits_while_an_operator_is_asked(
-        int realCommits, bool commits, bool deletes, bool isMajorityBusy = false)
+        int realCommits, bool commits, bool deletes, bool isMajorityBusy = false,
+        byte protocol = ProtocolVersion.Newest)
     {
-        using var cluster = CollectionTests.Started(1, new(), durable: true);
+        using var cluster = CollectionTests.Started(1, new() { NewestProtocol = protocol }, durable: true);
         var (first, client) = (cluster.Replicas[0], new QuorumClient(cluster));
         cluster.Write(first, "old", 1);
         var folder = cluster.Written(first).ToList();

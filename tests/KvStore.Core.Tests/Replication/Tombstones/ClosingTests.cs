@@ -135,10 +135,13 @@ public sealed class ClosingTests
         ShouldCloseWithAll(cluster, dying.Incarnation);
     }
 
-    [Fact]
-    public void A_replica_that_has_lost_what_it_had_closed_gives_up_what_it_has_though_it_holds_every_number()
+    [Theory]
+    [InlineData(ProtocolVersion.Oldest)]
+    [InlineData(ProtocolVersion.Newest)]
+    public void A_replica_that_has_lost_what_it_had_closed_gives_up_what_it_has_though_it_holds_every_number(
+        byte protocol)
     {
-        using var cluster = CollectionTests.Started(3, durable: true);
+        using var cluster = CollectionTests.Started(3, new() { NewestProtocol = protocol }, durable: true);
         var (holder, loser, dying) = (cluster.Replicas[0], cluster.Replicas[1], cluster.Replicas[2]);
         var name = dying.Status.NameOf(dying.Incarnation);
         List<LogItem> written = [.. cluster.Written(loser).OfType<MutationsItem>()];
@@ -160,6 +163,9 @@ public sealed class ClosingTests
         cluster.Run(10_000);
         cluster.Replicas.ShouldAllBe(static r => r.Data.EntryCount == 0);
 
+        // At protocol 21 the forgetting takes numbers of consensus, whose lack alone would show the loss.
+        var commits = holder.Quorum.Sequencer.Origin;
+        before.AddRange(written[before.Count..].OfType<MutationsItem>().Where(item => item.Message.Origin == commits));
         cluster.Kill(loser);
         var again = cluster.StartUnseen("n2", loser.Status.ReplicaId);
         again.Persistence.Restore(new RegistryItem(known.Bytes));
