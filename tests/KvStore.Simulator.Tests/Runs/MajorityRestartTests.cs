@@ -7,6 +7,20 @@ namespace KvStore.Simulator.Tests.Runs;
 public sealed class MajorityRestartTests
 {
     [Fact]
+    public void A_pair_whose_nodes_have_each_given_up_their_vote_serves_again()
+    {
+        using var stage = new MajorityStage(nodes: 2);
+
+        stage.CutOff(stage.Leader);
+        foreach (var machine in stage.Cluster.Machines)
+            stage.Nodes.Send(machine, $"KVDATA VOTERS REMOVE {machine.Name}");
+        stage.Nodes.Run(seconds: 1);
+        stage.Heal();
+
+        stage.Nodes.Ask(stage.Followers[0], "INCR n").ShouldBe("1");
+    }
+
+    [Fact]
     public void The_stalest_node_starts_first_and_runs_nothing_alone()
     {
         using var stage = new MajorityStage();

@@ -35,8 +35,10 @@ internal sealed class VoterRoll(ReplicaContext context, Registrations registrati
     /// <param name="electorate">Tells who could finish the change.</param>
     public ReplicaRegistry? Take(Electorate electorate)
     {
-        if (Registry.Find(context.Identity.ReplicaId) is not { VoteChanges: 0 } self)
+        if (Registry.Find(context.Identity.ReplicaId) is not { } self)
             return null;
+        if (self.VoteChanges > 0)
+            return MustVoteAgain(self) ? Registry.With(self with { VoteChanges = self.VoteChanges + 1 }) : null;
         var hasMajority = HasMajority(electorate);
         if (MayTake() || (hasMajority && RefillsGroup(electorate, self)))
             return Registry.With(self with { VoteChanges = 1 });
@@ -117,6 +119,15 @@ internal sealed class VoterRoll(ReplicaContext context, Registrations registrati
             return false;
         // An even number of voters has the same majority as one voter more.
         return Registry.Current.Count(static e => e.Votes) % 2 == 0;
+    }
+
+    // Two sides of a partition may each have removed a voter, and left none. The lowest id then takes its vote back.
+    private bool MustVoteAgain(RegisteredReplica self)
+    {
+        if (Registry.Current.Any(static e => e.Votes) || Registry.ReservedVotes.Any())
+            return false;
+        var former = Registry.Current.Where(static e => e.VoteChanges > 0).ToList();
+        return former.Count > 1 && AreAllTakingPart && former.Min(static e => e.ReplicaId) == self.ReplicaId;
     }
 
     private bool HasMajority(Electorate electorate) => electorate.Total.IsMajority(electorate.Voters.Count(
