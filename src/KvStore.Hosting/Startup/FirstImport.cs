@@ -153,6 +153,7 @@ internal static class FirstImport
             kv.web.enabled = off
             kv.cluster.wait-for-majority = off
             kv.consistency.wait-for-copy = off
+            kv.consistency.without-majority = serve
             kv.consistency.min-replicas-to-write = 0
             kv.limits.memory = 0
             """).WithFallback(plan.Config),

@@ -11,10 +11,10 @@ public static class Concerns
 {
     internal const string WithoutSeeds =
         "to found a new database without them, restart the waiting nodes with kv.cluster.wait-for-seeds = off, "
-        + "or with kv.cluster.wait-for-majority = off if they are no majority";
+        + "or remove the missing seeds from their lists if they are no majority";
 
     internal const string WithoutMajority =
-        "if they are lost, restart this one with kv.cluster.wait-for-majority = off";
+        "if they are lost, restart this one with kv.cluster.wait-for-majority = off, and run kv forget for each";
 
     internal const string WithoutTheRest =
         "if they are lost, run kv keep on this node to serve that part, and restore the other keys from a backup";
