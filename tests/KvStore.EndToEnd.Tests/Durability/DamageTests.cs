@@ -128,7 +128,9 @@ public sealed class DamageTests
         await cluster.WaitUntilIdenticalAsync(keys);
         await cluster.Nodes[1].KillAsync();
         (await first.AskAsync("SAVE")).ShouldBe("OK");
-        await first.AskAllAsync(Enumerable.Range(0, keys).Select(static i => $"SET new:{i} 1").Append("DEL old:0"));
+        await first.WaitUntilRefusingAsync();
+        await first.AskAllAsync(
+            ["CONSISTENCY one", .. Enumerable.Range(0, keys).Select(static i => $"SET new:{i} 1"), "DEL old:0"]);
         await first.KillAsync();
         var snapshot = LogFiles.Of(first).Snapshots.Single();
         LogFiles.FlipBit(snapshot, new FileInfo(snapshot).Length / 2);

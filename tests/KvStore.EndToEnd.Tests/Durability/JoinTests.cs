@@ -8,7 +8,8 @@ public sealed class JoinTests
     private const int Keys = 40_000;
 
     // Tens of thousands of small pieces, so that the middle is long enough to be met.
-    private static readonly string[] Settings = ["--set", "kv.replication.message=1k"];
+    private static readonly string[] Settings =
+        ["--set", "kv.replication.message=1k", "--set", "kv.consistency.without-majority=serve"];
 
     [Fact]
     [Trait("Category", "Slow")]

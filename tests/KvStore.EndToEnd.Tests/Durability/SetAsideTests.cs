@@ -131,7 +131,8 @@ public sealed class SetAsideTests
         await first.KillAsync();
         // On a new port and without seeds, it is out of the majority's reach.
         await using var apart = await NodeUnderTest.StartAsync("n1", dataFolder: first.DataFolder);
-        await using var joiner = await NodeUnderTest.StartAsync("n4", seeds: [apart.Remoting]);
+        await using var joiner = await NodeUnderTest.StartAsync(
+            "n4", seeds: [apart.Remoting], more: ["--set", "kv.consistency.without-majority=serve"]);
         await WriteAsync(joiner, "joiner", 100);
         (await majority.AskAsync($"KVCLUSTER DOWN {first.Remoting}")).ShouldBe("OK");
         await majority.WaitUntilReadyAsync(members: 2);

@@ -57,21 +57,25 @@ public sealed class StartOrderTests : IAsyncLifetime
         await StopAsync(alone);
         alone = await StartAsync(0, alone.DataFolder, "--set", StartAlone);
         await alone.WaitUntilReadyAsync(members: 1);
+        await alone.WaitUntilRefusingAsync();
+        (await alone.AskAsync("KVDATA FORGET n2")).ShouldBe("OK");
+        await alone.WaitUntilWritableAsync();
         (await alone.AskAsync("GET tickets")).ShouldBe("100");
     }
 
     [Fact]
     [Trait("Category", "Slow")]
-    public async Task A_founder_whose_seeds_do_not_exist_names_them_and_the_line_that_starts_it_alone()
+    public async Task A_founder_whose_seeds_do_not_exist_names_them_and_starts_once_they_are_removed()
     {
         ReserveSeeds(3);
 
         var founder = await StartAsync(0);
 
-        await ShouldWaitAsync(founder, $"waiting for {_seeds[1]}, {_seeds[2]}");
-        await founder.UntilLoggedAsync(StartAlone);
+        await ShouldWaitAsync(founder, $"waiting for {_seeds[1]}, {_seeds[2]}", "remove the missing seeds");
+        await founder.UntilLoggedAsync("remove the missing seeds");
         await StopAsync(founder);
-        founder = await StartAsync(0, founder.DataFolder, "--set", StartAlone);
+        _seeds = [_seeds[0]];
+        founder = await StartAsync(0, founder.DataFolder);
         await founder.WaitUntilWritableAsync();
     }
 
@@ -99,7 +103,7 @@ public sealed class StartOrderTests : IAsyncLifetime
         (await node.WaitForExitAsync()).ShouldBe(0, node.Output);
     }
 
-    private static async Task ShouldWaitAsync(NodeUnderTest node, string cause)
+    private static async Task ShouldWaitAsync(NodeUnderTest node, string cause, string remedy = StartAlone)
     {
         await Eventually.AreTrueAsync(
             async () => await node.InfoAsync() is var info
@@ -108,7 +112,7 @@ public sealed class StartOrderTests : IAsyncLifetime
         (await node.AskAsync("INCR tickets")).ShouldContain("LOADING");
         var doctor = await node.TalkAsync("INFO doctor\n");
         doctor.ShouldContain(cause);
-        doctor.ShouldContain(StartAlone);
+        doctor.ShouldContain(remedy);
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         using var ready = await http.GetAsync(new Uri($"http://{node.Web}/health/ready"));
         ready.StatusCode.ShouldBe(HttpStatusCode.ServiceUnavailable);

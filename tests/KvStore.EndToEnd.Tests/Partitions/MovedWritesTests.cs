@@ -10,7 +10,9 @@ public sealed class MovedWritesTests
     public async Task A_node_without_durability_sets_them_aside_and_a_merge_brings_them_to_the_new_owner()
     {
         await using var cluster = new RoutedCluster();
-        await cluster.StartAsync("3s", "--set", "kv.durability=off", "--set", "kv.replication.forget-after=5s");
+        await cluster.StartAsync(
+            "3s", "--set", "kv.durability=off", "--set", "kv.replication.forget-after=5s",
+            "--set", "kv.consistency.without-majority=serve");
         var (majority, alone) = (cluster.Nodes[0], cluster.Nodes[2]);
         await majority.AskAsync("MSET gone v rewritten v\nHSET h old v\nHSET s gone v kept v");
         await cluster.UntilIdenticalAsync(keys: 4);

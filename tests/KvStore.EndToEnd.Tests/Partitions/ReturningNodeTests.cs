@@ -87,7 +87,7 @@ public sealed class ReturningNodeTests
         var cluster = new RoutedCluster();
         try
         {
-            await cluster.StartAsync("3s", settings);
+            await cluster.StartAsync("3s", [.. settings, "--set", "kv.consistency.without-majority=serve"]);
             await DivergeAsync(cluster, cluster.Nodes[2]);
             return cluster;
         }

@@ -18,7 +18,10 @@ public sealed class StalledPeerTests
     public async Task Writes_for_a_stalled_peer_take_bounded_memory_and_reach_it_when_it_resumes()
     {
         await using var writer = await NodeUnderTest.StartByAsync(
-            ["env", "DOTNET_GCHeapHardLimit=0x10000000", "AKKA__CLUSTER__SPLIT_BRAIN_RESOLVER__STABLE_AFTER=10m"],
+            [
+                "env", "DOTNET_GCHeapHardLimit=0x10000000", "AKKA__CLUSTER__SPLIT_BRAIN_RESOLVER__STABLE_AFTER=10m",
+                "KV__CONSISTENCY__WITHOUT_MAJORITY=serve", "KV__CONSISTENCY__WAIT_FOR_COPY=off",
+            ],
             "n1");
         await using var stalled = await NodeUnderTest.StartAsync("n2", seeds: [writer.Remoting], more: NoDowning);
         await stalled.WaitUntilReadyAsync(members: 2);

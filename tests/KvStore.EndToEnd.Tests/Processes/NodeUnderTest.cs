@@ -185,4 +185,9 @@ internal sealed class NodeUnderTest : ProductProcess
     /// </summary>
     public Task WaitUntilWritableAsync() => Eventually.AreTrueAsync(
         async () => await AskAsync("DEL nothing") == "0", () => $"{Name} takes no writes:\n{Output}");
+
+    /// <summary>Waits until it knows that it has no majority. Its writes at level one then wait for none.</summary>
+    public Task WaitUntilRefusingAsync() => Eventually.AreTrueAsync(
+        async () => (await AskAsync("GET nothing")).StartsWith("ERR READONLY", StringComparison.Ordinal),
+        () => $"{Name} does not refuse commands:\n{Output}");
 }
