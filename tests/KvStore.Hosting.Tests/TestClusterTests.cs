@@ -44,8 +44,12 @@ public sealed class TestClusterTests
         (await cluster[2].Client.ExecuteAsync("EVAL_RO", LookUp, "0")).Integer.ShouldBe(0);
         cluster.Isolate(cluster[2]);
         await cluster[0].Client.SetAsync("majority", 1);
-        // A read waits for the fallback. A write that is sent before it has an unknown outcome.
-        (await cluster[2].Client.ExistsAsync("majority")).ShouldBeFalse();
+        // A write that is sent before the fallback has an unknown outcome.
+        await Eventually.AreTrueAsync(
+            async () => !await cluster[2].Client.ExistsAsync("majority")
+                && !$"{await cluster[2].Client.ExecuteAsync("INFO", "replication")}"
+                    .Contains("leader_fallbacks:0", StringComparison.Ordinal),
+            static () => "the isolated node does not fall back");
         await cluster[2].Client.SetAsync("minority", 1);
         await cluster.WaitForConvergenceAsync();
         (await CountAsync(cluster, "majority")).ShouldBe([1, 1, 0]);

@@ -21,9 +21,7 @@ public sealed class ConflictSpecs : StoreSpec
 
         var (here, there) = (nodes[1..], nodes[..1]);
         Partition(here, there);
-        // As long as it leads, its writes wait for a majority.
-        await AwaitAssertAsync(
-            async () => (await clients[0].TalkAsync("INFO replication\n")).ShouldContain("role:slave"));
+        await AwaitAloneAsync(there[0]);
         // The later one wins: of each half the other one, and with so much between the two that no clock can take them
         // for simultaneous.
         await WriteHalfAsync(clients[0], "n0", half: 0);

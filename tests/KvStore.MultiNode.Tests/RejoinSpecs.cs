@@ -16,6 +16,7 @@ public sealed class RejoinSpecs : StoreSpec
         Partition(here, there);
         await AwaitClusterAsync(here);
         await AwaitExcludedAsync(there);
+        await AwaitAloneAsync(there[0]);
         for (var i = 0; i < 500; i++)
         {
             (await there[0].Client.TalkAsync($"SET minority:{i} x\nSET both:{i} minority\n")).ShouldBe("OK\nOK\n");
@@ -50,6 +51,7 @@ public sealed class RejoinSpecs : StoreSpec
         Partition(here, there);
         (await removals.ExpectMsgAsync<ClusterEvent.MemberRemoved>()).Member.UniqueAddress.ShouldBe(downed);
         await AwaitExcludedAsync(there);
+        await AwaitAloneAsync(there[0]);
         (await there[0].Client.TalkAsync("SET minority served\n")).ShouldBe("OK\n");
         (await here[0].Client.TalkAsync("SET majority served\n")).ShouldBe("OK\n");
 

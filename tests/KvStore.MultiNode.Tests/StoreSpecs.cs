@@ -13,6 +13,7 @@ public sealed class StoreSpecs : StoreSpec
         var (here, there) = (nodes[..2], nodes[2..]);
         Partition(here, there);
         await AwaitReachableAsync(here);
+        await AwaitAloneAsync(there[0]);
         for (var i = 0; i < 200; i++)
         {
             (await here[i % 2].Client.TalkAsync($"SET key:{i} majority\n")).ShouldBe("OK\n");
@@ -28,7 +29,13 @@ public sealed class StoreSpecs : StoreSpec
     {
         var nodes = await StartStoresAsync(2);
         // The leader's own writes would wait for a majority.
-        var (mute, other) = (nodes[1], nodes[0]);
+        var roles = Array.Empty<string>();
+        await AwaitAssertAsync(async () =>
+        {
+            roles = await Task.WhenAll(nodes.Select(static node => node.Client.TalkAsync("INFO replication\n")));
+            roles.Count(IsOfLeader).ShouldBe(1);
+        });
+        var (mute, other) = IsOfLeader(roles[0]) ? (nodes[1], nodes[0]) : (nodes[0], nodes[1]);
         other.Proxy.Block(mute.Proxy);
         await mute.Client.TalkAsync(string.Concat(Enumerable.Range(0, 100).Select(static i => $"SET unheard:{i} x\n")));
         await AwaitReachableAsync(other);
@@ -36,5 +43,7 @@ public sealed class StoreSpecs : StoreSpec
 
         other.Proxy.Unblock(mute.Proxy);
         await AwaitIdenticalAsync(nodes, keys: 100);
+
+        static bool IsOfLeader(string info) => info.Contains("is_leader:1", StringComparison.Ordinal);
     }
 }

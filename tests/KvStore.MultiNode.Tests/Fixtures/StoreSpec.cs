@@ -75,6 +75,10 @@ public abstract class StoreSpec : ClusterSpec
         contents.Distinct().ShouldHaveSingleItem().ShouldStartWith($"{keys}\n");
     });
 
+    /// <summary>Waits until a node knows that it is alone. Until then a leader's writes wait for a majority.</summary>
+    private protected Task AwaitAloneAsync(SpecNode node) =>
+        AwaitAssertAsync(async () => (await node.Client.TalkAsync("INFO doctor\n")).ShouldContain("reaches 1 of"));
+
     private void Configure(KvNodeOptions options, string overrides, bool isDurable)
     {
         (options.DataFolder, options.InMemory, options.Voters) = (Folder, !isDurable, null);
