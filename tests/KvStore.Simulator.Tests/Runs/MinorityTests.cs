@@ -52,14 +52,19 @@ public sealed class MinorityTests
     }
 
     [Fact]
-    public void A_write_at_level_one_that_a_boundary_may_drop_is_not_acknowledged()
+    public void A_script_at_a_node_that_refuses_writes_reads_nothing_stale()
     {
         using var stage = new MajorityStage();
+        var (nodes, node) = (stage.Nodes, stage.Followers[0]);
+        node.Disk!.Capacity = node.Disk.UsedBytes;
+        nodes.Ask(stage.Leader, $"SET large {new string('x', 600_000)}");
+        nodes.Run(seconds: 5);
+        nodes.Ask(node, "SET n 1").ShouldStartWith("MISCONF");
 
-        stage.CutOff(stage.Leader);
-        var replies = Replies(stage, stage.Leader, "CONSISTENCY one", "SET own 1");
+        stage.CutOff(node);
+        nodes.Ask(stage.Leader, "INCR warm");
 
-        replies[^1].ShouldStartWith("TIMEOUT");
+        nodes.Ask(node, "EVAL \"return redis.call('GET', 'warm')\" 0").ShouldStartWith(Refused);
     }
 
     [Theory]

@@ -108,7 +108,7 @@ internal readonly record struct Route(Destination Destination, ConsistencyLevel?
             return Destination.Leader;
         // A node that cannot log could not apply the leader's writes. So a script runs here, and its writes are
         // refused. Its reads still keep their level.
-        if (call is { Promised.Read: ConsistencyLevel.Leader, IsCaughtUp: false })
+        if (LevelsNow(call).Read == ConsistencyLevel.Leader && !call.IsCaughtUp)
             return Destination.AfterBarrier;
         return Destination.Here;
     }
