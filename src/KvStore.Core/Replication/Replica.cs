@@ -256,6 +256,9 @@ public sealed partial class Replica : IDisposable
         Quorum.Check();
         _collector.Closer.CloseGone(
             _repairs.Receiver.SyncSession?.Donor ?? IncarnationId.None, _contents.TombstoneBudget.IsSpent);
+        // All commands wait for a change of voters, and only a session under its registry completes it.
+        if (Quorum.Electorate.IsInstalling)
+            _repairs.Receiver.RestartIfOutdated();
         _repairs.Scheduler.StartDue();
         if (Quorum.Electorate.IsInstalling)
             _repairs.Scheduler.Hurry();

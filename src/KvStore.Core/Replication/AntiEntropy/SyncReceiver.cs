@@ -180,9 +180,17 @@ internal sealed partial class SyncReceiver(
         else if (context.Stage.IsServing && session.Vector is null)
         {
             // The first answer may be of the old registry, and ignored. Starting again is faster than its timeout.
-            _session = null;
-            peers.Find(session.Donor)?.Sync.Schedule(session.Reason);
+            RestartIfOutdated();
         }
+    }
+
+    /// <summary>Schedules a serving replica's session anew if it began under another registry.</summary>
+    public void RestartIfOutdated()
+    {
+        if (_session is not { } session || session.Registry == peers.Registry.Hash || !context.Stage.IsServing)
+            return;
+        _session = null;
+        peers.Find(session.Donor)?.Sync.Schedule(session.Reason);
     }
 
     /// <summary>What it was to bring is no longer what this replica needs.</summary>

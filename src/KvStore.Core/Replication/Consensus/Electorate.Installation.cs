@@ -5,6 +5,9 @@ namespace KvStore.Core.Replication.Consensus;
 /// <content>Installs a new epoch: gathers sync sessions and tails from other replicas until they suffice.</content>
 internal sealed partial class Electorate
 {
+    // The numbers of a damaged replica do not say what it has.
+    private bool MaySkipSessions => context.UsesTerms && !IsEpochInstalled && !IsDamaged;
+
     /// <summary>
     /// Installs the current epoch, or schedules the sessions that it needs. A removed voter takes part too: new voters
     /// may have no other replica to get the epoch from.
@@ -34,11 +37,20 @@ internal sealed partial class Electorate
             return;
         if (registrations.Registry.FindCurrent(session.Donor) is not { VoteChanges: > 0 } donor)
             return;
-        var committed = session.Vector![registrations.CommitOrigin].Number;
-        if (!_gathered.ContainsKey(donor.ReplicaId))
-            _lastEntries[donor.ReplicaId] = Math.Max(committed, session.DonorVote.Undecided.Number);
-        _gathered[donor.ReplicaId] = session.DonorVote;
-        Check();
+        Gather(donor.ReplicaId, session.DonorVote, session.Vector!);
+    }
+
+    /// <summary>Saves the session with a replica that has nothing which this one lacks. Commands wait for it.</summary>
+    /// <param name="answer">What it has held since it knew this registry.</param>
+    public void OnCaughtUp(Promise answer)
+    {
+        if (!MaySkipSessions || answer.Registry != Registry || !registrations.IsAgreed(answer.Replica))
+            return;
+        if (registrations.Registry.FindCurrent(answer.Replica) is not { VoteChanges: > 0 } donor)
+            return;
+        // The answer may be older than the status, and so lack what the donor has installed.
+        if (peers.Find(answer.Replica) is { Ready: true } peer && !_gathered.ContainsKey(donor.ReplicaId))
+            Gather(donor.ReplicaId, peer.Vote with { Epoch = 0 }, answer.Position);
     }
 
     /// <summary>Takes over the tail of a replica with which a session was completed.</summary>
@@ -52,6 +64,19 @@ internal sealed partial class Electorate
         _gapTail = IsDamaged ? NewestNext(_gapTail, answer.Tail) : null;
         if (tail.Accept(answer.Tail))
             Check();
+    }
+
+    /// <summary>Whether the change that this replica is installing needs a voter that is not there.</summary>
+    public bool LacksEarlierVoters(Func<RegisteredReplica, bool> isThere) => IsInstalling && IsBasis(_installed)
+        && !VoterChange.IsCovered(
+            _installed, registrations.Registry, id => Array.Exists(_everVoted, e => e.VoterId == id && isThere(e)));
+
+    private void Gather(ReplicaId donor, VoteState vote, VersionVector position)
+    {
+        if (!_gathered.ContainsKey(donor))
+            _lastEntries[donor] = Math.Max(position[registrations.CommitOrigin].Number, vote.Undecided.Number);
+        _gathered[donor] = vote;
+        Check();
     }
 
     private void Install()
@@ -76,6 +101,8 @@ internal sealed partial class Electorate
             var hasSynced = _gathered.TryGetValue(other.ReplicaId, out var donor);
             // A session with a peer that has installed the epoch may suffice, so it is worth repeating.
             var hasInstalledSince = peer.Vote.Epoch == _epoch && donor.Epoch != _epoch;
+            if (!hasSynced && MaySkipSessions)
+                RequestTail(peer);
             if (hasSynced && !tail.Includes(donor.Undecided))
                 RequestTail(peer);
             else if (Gathered(other.ReplicaId) is null || hasInstalledSince)

@@ -44,7 +44,7 @@ public sealed class Quorum
         _ballot = new(context, peers, stream.Causality, Electorate, Tail);
         Commits = new(context, peers, origins, Electorate, _ballot);
         _answers = new(context, peers, origins, _ballot, Commits);
-        _missing = new(context, peers, origins, Electorate, leadership);
+        _missing = new(context, peers, origins, Electorate, Roll, leadership);
         _fence = new(context, origins, Tail, leadership);
         var takeovers = new Takeovers(context, peers, origins, Electorate, leadership);
         _proposer = new(context, peers, Electorate, leadership, Tail, _large, _voter, stream, takeovers, _ballot);
@@ -85,7 +85,8 @@ public sealed class Quorum
     public bool IsVoting => Electorate.IsVoting;
 
     /// <summary>Which running voters cannot vote yet, and for whom they wait; null if all of them can.</summary>
-    public string? PendingVoters => Electorate.Pending;
+    public string? PendingVoters =>
+        Electorate.Pending ?? (Roll.IsJoining ? $"{_context.Identity.Name} is about to take its vote" : null);
 
     /// <summary>True while this voter's answer or a WAITAOF waits for a sync, whatever the fsync policy is.</summary>
     public bool AwaitsSync =>
@@ -95,8 +96,8 @@ public sealed class Quorum
     /// <summary>Chooses the voters that a round asks first.</summary>
     public Thrift Thrift => _proposer.Thrift;
 
-    /// <summary>True while this replica stands in the place of a voter, but cannot vote yet.</summary>
-    public bool AwaitsVote => Electorate.AwaitsVote;
+    /// <summary>True while this replica is meant to complete a majority, but cannot vote yet.</summary>
+    public bool AwaitsVote => Electorate.AwaitsVote || Roll.IsJoining;
 
     /// <summary>True once this replica votes, if it is meant to, and no running voter is still changing.</summary>
     public bool AreVotersSettled => (IsVoting || !IsMeantToVote) && PendingVoters is null;
@@ -233,6 +234,8 @@ public sealed class Quorum
                 break;
             case Promise { Term.Clock: 0 } answer:
                 Electorate.OnTail(answer);
+                if (_context.UsesTerms && _voter.HasAllOf(answer))
+                    Electorate.OnCaughtUp(answer);
                 break;
             case ReadQuestion question:
                 ReadAnswers.Receive(question);

@@ -15,6 +15,11 @@ internal sealed class VoterRoll(ReplicaContext context, Registrations registrati
 
     private bool AreAllTakingPart => FindAbsent(Registry) is null;
 
+    /// <summary>True while this learner only waits for the voters to know it, and will then take a vote.</summary>
+    public bool IsJoining =>
+        context.Settings.TakesVote && Registry.Find(context.Identity.ReplicaId) is { VoteChanges: 0 }
+        && !Registry.ReservedVotes.Any() && Registry.Current.Where(static e => e.VoteChanges > 0).All(IsReachable);
+
     /// <summary>Whether this replica, which has loaded, may become an additional voter.</summary>
     public bool MayTake()
     {
@@ -134,6 +139,8 @@ internal sealed class VoterRoll(ReplicaContext context, Registrations registrati
         e => (e.ReplicaId == context.Identity.ReplicaId || CanTakePart(e)) && electorate.HasInstalled(e)));
 
     private bool HasPredecessor(RegisteredReplica self) => Registry.Current.Any(e => e.Votes && e.Name == self.Name);
+
+    private bool IsReachable(RegisteredReplica entry) => peers.Find(entry.Incarnation) is { IsReachable: true };
 
     private bool CanTakePart(RegisteredReplica entry) =>
         peers.Find(entry.Incarnation) is { Ready: true, IsReachable: true, IsHeard: true }

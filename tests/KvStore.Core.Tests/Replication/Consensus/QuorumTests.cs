@@ -213,7 +213,7 @@ public sealed class QuorumTests
         cluster.Turn(cluster.Replicas[0], static r => r.Administration.Forget("n4").ShouldBeNull());
 
         // It has missed what the four decided.
-        cluster.Loses = (_, to, message) => message is DigestReply && to == away.Incarnation;
+        cluster.Loses = (_, to, message) => VoterChanges.Need(message) && to == away.Incarnation;
         cluster.Run(10_000);
         away.Quorum.IsVoting.ShouldBeFalse();
         cluster.Loses = static (_, _, _) => false;

@@ -71,6 +71,23 @@ public sealed class VoterChangeTests
     }
 
     [Fact]
+    public void A_voter_that_lacks_writes_does_not_complete_a_change()
+    {
+        using var cluster = Formed(4);
+        var (first, behind) = (cluster.Replicas[0], cluster.Replicas[2]);
+        cluster.Loses = (_, to, message) =>
+            to == behind.Incarnation && message is not (ReplicaStatus or RegistryUpdate or Promise or ReachReport);
+        new QuorumClient(cluster).Set(first, "k", "1").ShouldBe("OK");
+
+        Change(cluster, first, null, "n4");
+        cluster.Run(5_000);
+
+        first.Quorum.IsVoting.ShouldBeTrue();
+        behind.Quorum.Electorate.Epoch.ShouldBe(first.Quorum.Electorate.Epoch);
+        behind.Quorum.IsVoting.ShouldBeFalse();
+    }
+
+    [Fact]
     public void Two_halves_that_change_the_voters_differently_do_not_both_get_a_quorum()
     {
         using var cluster = Formed(4);
@@ -91,7 +108,7 @@ public sealed class VoterChangeTests
     {
         using var cluster = Formed(3);
         var (first, behind) = (cluster.Replicas[0], cluster.Replicas[2]);
-        cluster.Loses = (_, to, message) => message is DigestReply && to == behind.Incarnation;
+        cluster.Loses = (_, to, message) => VoterChanges.Need(message) && to == behind.Incarnation;
         cluster.Start("n4");
         cluster.Start("n5");
         cluster.Run(30_000);
@@ -113,7 +130,7 @@ public sealed class VoterChangeTests
         cluster.Turn(damaged, static r => r.Persistence.ForgetVote());
         damaged = Restart(cluster, damaged);
         cluster.Loses = (from, to, message) =>
-            (from == third.Incarnation || to == third.Incarnation) && message is DigestReply;
+            (from == third.Incarnation || to == third.Incarnation) && VoterChanges.Need(message);
         cluster.Run(30_000);
         damaged.Quorum.IsVoting.ShouldBeFalse();
         first.Quorum.PendingVoters
@@ -133,7 +150,7 @@ public sealed class VoterChangeTests
         using var cluster = Formed(3);
         var (first, second, third) = (cluster.Replicas[0], cluster.Replicas[1], cluster.Replicas[2]);
         var fourth = JoinUntilItTakesTheVote(cluster);
-        cluster.Loses = static (_, _, message) => message is DigestReply;
+        cluster.Loses = static (_, _, message) => VoterChanges.Need(message);
         cluster.Kill(third);
         cluster.Run(1_000);
         first.Quorum.IsVoting.ShouldBeFalse();

@@ -55,7 +55,7 @@ public sealed class VoterRollTests : IDisposable
         var (reader, other) = (_cluster.Replicas[0], _cluster.Replicas[2]);
         Change(reader, null, "n3");
         _cluster.Run(5_000);
-        _cluster.Loses = static (_, _, message) => message is DigestReply;
+        _cluster.Loses = static (_, _, message) => VoterChanges.Need(message);
         Change(reader, "n3", null);
         _cluster.Run(5_000);
         _cluster.Replicas.ShouldAllBe(static r => !r.Quorum.IsVoting);
@@ -77,7 +77,7 @@ public sealed class VoterRollTests : IDisposable
         client.Set(first, "k", "1").ShouldBe("OK");
 
         cluster.Loses = (from, _, message) =>
-            message is DigestReply && (from == first.Incarnation || from == second.Incarnation);
+            VoterChanges.Need(message) && (from == first.Incarnation || from == second.Incarnation);
         Replace("n1", "n4");
         Replace("n2", "n5");
         cluster.Run(30_000);

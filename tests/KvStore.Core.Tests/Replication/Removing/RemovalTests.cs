@@ -61,7 +61,7 @@ public sealed class RemovalTests
     {
         using var cluster = Formed(2);
         var node = cluster.Replicas[1];
-        cluster.Loses = static (_, _, message) => message is DigestReply;
+        cluster.Loses = static (_, _, message) => VoterChanges.Need(message);
         Start(cluster, node, node);
 
         Run(cluster, node).ShouldBe(RemovalStep.Vote);
@@ -140,7 +140,7 @@ public sealed class RemovalTests
         var client = new QuorumClient(cluster);
         cluster.Loses = (from, to, message) => isChangeInstalled
             ? from == dead.Incarnation && to == node.Incarnation && message is ReplicaStatus or RelayedStatus
-            : message is DigestReply;
+            : VoterChanges.Need(message);
         Start(cluster, other, node);
         cluster.Run(700);
         (node.Removals.Own.Step, node.Quorum.HasLostVote).ShouldBe((RemovalStep.Vote, true));
@@ -187,7 +187,7 @@ public sealed class RemovalTests
     {
         using var cluster = Formed(4);
         var (other, dead, node) = (cluster.Replicas[0], cluster.Replicas[1], cluster.Replicas[3]);
-        cluster.Loses = static (_, _, message) => message is DigestReply;
+        cluster.Loses = static (_, _, message) => VoterChanges.Need(message);
         Start(cluster, other, node);
         cluster.Run(700);
         cluster.Kill(dead);

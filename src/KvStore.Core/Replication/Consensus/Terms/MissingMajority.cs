@@ -2,7 +2,7 @@ namespace KvStore.Core.Replication.Consensus;
 
 /// <summary>Explains why this replica has no leader and cannot expect one.</summary>
 internal sealed class MissingMajority(
-    ReplicaContext context, Peers peers, Origins origins, Electorate electorate, Leadership leadership)
+    ReplicaContext context, Peers peers, Origins origins, Electorate electorate, VoterRoll roll, Leadership leadership)
 {
     /// <summary>Null while it has a leader, or an election can succeed.</summary>
     public string? Cause
@@ -11,7 +11,9 @@ internal sealed class MissingMajority(
         {
             if (!context.NeedsMajority || !context.Stage.IsServing || HasLeader)
                 return null;
-            return peers.Health.HasLostMajority ? DescribeMinority() : DescribeDoubt() ?? DescribePartialCopy();
+            if (peers.Health.HasLostMajority)
+                return DescribeMinority();
+            return DescribeDoubt() ?? DescribePartialCopy() ?? DescribeChange();
         }
     }
 
@@ -50,6 +52,11 @@ internal sealed class MissingMajority(
             return null;
         return Absent.Any() ? $"the voters have only a part of the last writes, and wait for {Names(Absent)}" : null;
     }
+
+    // A change begins only while all voters are there, and needs a majority of the earlier ones.
+    private string? DescribeChange() => electorate.LacksEarlierVoters(IsInContact) && roll.IsChangePending(electorate)
+        ? $"the voters were changing, and wait for {electorate.Absent}"
+        : null;
 
     private bool IsInContact(RegisteredReplica voter) =>
         voter.Incarnation == context.Identity.Incarnation || peers.Health.Of(voter.Incarnation).WasInContact;
