@@ -108,11 +108,9 @@ internal sealed partial class FaultInjector
     // The voters would wait for an hour, so the operator waits for a node that can take the command.
     private void ForgetLost(Machine lost)
     {
-        if (Period.IsOver)
-            return;
         if (cluster.GroupOf(lost).Find(static m => m.IsRunning) is { } machine)
             Operator.Forget(machine, lost.Name);
-        else
+        else if (!Period.IsOver)
             queue.After(plan.StableAfter, () => ForgetLost(lost));
     }
 }

@@ -231,7 +231,9 @@ internal sealed class SimulatedOperator(
         }
     }
 
+    // Voters in doubt wait for a lost disk until an operator gives it up.
     private bool ForgetsByItself(Replica replica) => replica.Administration.Settings.ForgetAfterMs > 0
+        && replica.Quorum.MissingMajority is null
         && 2 * cluster.Running.Count(m => m.Process!.Replica is { Quorum.IsVoting: true } voter
             && voter.Status.Registry.Hash == replica.Status.Registry.Hash) > replica.Quorum.Electorate.Size;
 }
