@@ -1,4 +1,5 @@
 using KvStore.Core;
+using KvStore.Core.Replication.Consensus;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.MutationStreams;
@@ -11,7 +12,7 @@ internal sealed class BoundaryLedger(SimulatedCluster cluster)
 {
     // The lowest of each origin.
     private readonly Dictionary<IncarnationId, long> _recorded = [];
-    private readonly Dictionary<IncarnationId, long> _dropped = [];
+    private readonly Dictionary<IncarnationId, TruncationItem> _dropped = [];
 
     private IEnumerable<Boundary> Known =>
         cluster.Machines.SelectMany(static machine => machine.Process?.LastReplica?.Status.Boundaries ?? []);
@@ -37,10 +38,14 @@ internal sealed class BoundaryLedger(SimulatedCluster cluster)
     public bool IsKept(Written written) =>
         IsBeyond(written) && (IsLifted(written.Origin) || IsLost(written.Origin) || RepliesAlone(written.Origin));
 
-    public bool IsDropped(Written written) =>
-        written.Number > _dropped.GetValueOrDefault(written.Origin, long.MaxValue);
+    public bool IsDropped(Written written) => _dropped.GetValueOrDefault(written.Origin) is { } truncation
+        && written.Number > truncation.End.Number
+        && !(truncation.KeepsLocalWrites && LocalWrites.Include(written.WrittenClock));
 
-    public void OnTruncating(TruncationItem truncation) => _dropped[truncation.Origin] = truncation.End.Number;
+    /// <summary>Whether a write is beyond the boundary of a term, and does not stay.</summary>
+    public bool IsDoomed(Written written) => IsBeyond(written) && !LocalWrites.Include(written.WrittenClock);
+
+    public void OnTruncating(TruncationItem truncation) => _dropped[truncation.Origin] = truncation;
 
     private bool IsLifted(IncarnationId origin) =>
         Known.Any(boundary => boundary.Origin == origin && boundary.Phase == BoundaryPhase.Lifted);

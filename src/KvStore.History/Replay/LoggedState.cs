@@ -76,7 +76,7 @@ internal sealed class LoggedState : ItemReplay
             case TruncationItem step:
                 _isTruncating = !step.IsLast;
                 if (step.IsLast)
-                    Of(step.Origin).Truncate(step.End);
+                    Of(step.Origin).Truncate(step);
                 break;
             case SlotMapItem map:
                 Map = map.Map;

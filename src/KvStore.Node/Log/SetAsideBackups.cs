@@ -119,12 +119,14 @@ internal sealed class SetAsideBackups(
     // restart, and may have values that a wrong clock has expired since. The start has synced the folder.
     private void SetAside()
     {
-        var name = $"{Prefix}{replica.Status.ReplicaId:x16}{BackupFormat.Extension}";
+        var surplus = replica.Returns.SurplusId;
+        var name = $"{Prefix}{surplus ?? replica.Status.ReplicaId.Value:x16}{BackupFormat.Extension}";
+        var cause = surplus is null ? SetAsideCause.Of(replica.Administration.RebuildCause) : SetAsideCause.Surplus;
         List();
         if (Failure is null && Paths.Contains(Path.Combine(folder, name), StringComparer.Ordinal))
             replica.Returns.CompleteSetAside();
         else
-            Begin(name, SetAsideCause.Of(replica.Administration.RebuildCause), held: null);
+            Begin(name, cause, held: null);
     }
 
     // The cause comes first, so that a restart finds it. If it can't be stored, the remedy is the cautious one.

@@ -16,6 +16,8 @@ internal sealed record SetAsideCause(string Name, string Contents, string? Mode 
     private const string Prefix = "cause-";
     private const string Newer = "--newer";
 
+    public static readonly SetAsideCause Surplus = new("surplus", "all keys, with writes that a power cut has undone");
+
     private static readonly SetAsideCause Unknown = new("unknown", "its cause was not recorded");
     private static readonly SetAsideCause Outdated = new("outdated", "an outdated copy of this database");
     private static readonly SetAsideCause Forgotten = new("forgotten", "all keys of a forgotten replica");
@@ -26,7 +28,7 @@ internal sealed record SetAsideCause(string Name, string Contents, string? Mode 
     private static readonly SetAsideCause Moved = new("moved", "writes whose slots have moved since", "--merge");
     private static readonly SetAsideCause Partial = new("partial", "a part of an interrupted load");
     private static readonly SetAsideCause[] Known =
-        [Outdated, Forgotten, Forked, Uncertain, Other, Unmerged, Moved, Partial];
+        [Outdated, Forgotten, Forked, Uncertain, Other, Unmerged, Moved, Partial, Surplus];
 
     public static SetAsideCause Of(DiscardCause? cause) => cause switch
     {

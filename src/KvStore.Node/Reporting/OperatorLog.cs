@@ -232,7 +232,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
         if (replica.Status.Counters.Truncated > _truncated)
         {
             log.Warning(
-                "dropping its last {0} mutations as the leader, which no client was told of; a peer repairs their keys",
+                "dropping the last {0} mutations of a lost leader, which its successor lacks; a peer repairs their keys",
                 replica.Status.Counters.Truncated - _truncated);
             (_truncated, _lost) = (replica.Status.Counters.Truncated, replica.Status.Counters.Lost);
         }

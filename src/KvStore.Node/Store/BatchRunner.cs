@@ -240,9 +240,10 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
         var flushes = isLogFull ? shard.Replica.Data.Flushes : null;
         var lastChange = links.LastChange;
         var lastNumber = shard.Replica.Status.LastNumber;
+        var lastOrdered = shard.Replica.Writes.LastOrderedClock;
         var status = held ?? _dispatcher.Run(batch.Commands, batch.Session);
         var awaitsCopies = _copies.AfterRun(batch, lastNumber) || batch.OwesCopy;
-        var commit = _copies.CommitOf(batch, lastNumber);
+        var commit = _copies.CommitOf(batch, lastOrdered);
         if (links.LastChange != lastChange)
             batch.Session.Announcement = links.AwaitPeers();
         else if (batch.Session.Announcement is { IsOver: true })

@@ -2,6 +2,7 @@ using KvStore.Core.Replication;
 using KvStore.Core.Replication.Consensus;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.MutationStreams;
+using KvStore.Core.Replication.Writes;
 using KvStore.Node.Clients;
 using KvStore.Serving.Dispatch;
 using KvStore.Serving.Pipeline;
@@ -41,8 +42,9 @@ internal sealed class CopyRule(Replica replica)
     }
 
     /// <summary>The writes that a majority must log before a batch's replies leave; null for none.</summary>
-    /// <inheritdoc cref="AfterRun" path="/param"/>
-    public StreamMark? CommitOf(ClientBatch batch, long numberBefore)
+    /// <param name="batch">The batch.</param>
+    /// <param name="orderedBefore"><see cref="ClientWrites.LastOrderedClock"/> before its run.</param>
+    public StreamMark? CommitOf(ClientBatch batch, ulong orderedBefore)
     {
         var owed = batch.OwedCommit;
         if (!_commits.MustWait || _copies.Mode == CopyMode.Off)
@@ -57,18 +59,17 @@ internal sealed class CopyRule(Replica replica)
         // A later stream does not make up for that.
         if (owed is { } earlier && _commits.StandingOf(earlier) == CommitStanding.Dropped)
             return owed;
-        if (!ShowsStream(batch, numberBefore) || StatusCommands.AreAll(batch.Commands))
+        if (!ShowsStream(batch, orderedBefore) || StatusCommands.AreAll(batch.Commands))
             return owed;
         var isOld = _reads.ShowNothingSince(batch.Commands, batch.Session.Database, _commits.CommittedClock);
         return isOld ? owed : _commits.Request();
     }
 
-    private bool ShowsStream(ClientBatch batch, long numberBefore)
+    private bool ShowsStream(ClientBatch batch, ulong orderedBefore)
     {
         if (batch.Session.HasLeadersData)
             return true;
-        // A boundary would drop a leader's write at level one too.
-        if (LeadsLastTerm && replica.Status.LastNumber != numberBefore)
+        if (LeadsLastTerm && replica.Writes.LastOrderedClock != orderedBefore)
             return true;
         return _copies.Mode == CopyMode.On && !batch.Session.HasUsedLeader && replica.Quorum.MissingMajority is null;
     }

@@ -34,8 +34,10 @@ public sealed partial class CommandDispatcher
             CarryOut(DecideWhileBusy(spec, batch, ref context, in state), batch, ref context, ref state);
         else if (_admission.ChecksFor(spec, in context, in state) is not Checks.None and var checks)
             CarryOut(_admission.Decide(checks, batch, ref context, in state), batch, ref context, ref state);
-        else
+        else if (session.Batch.HasUsedLeader || !spec.MayWrite)
             _executor.Call(spec, ref context);
+        else
+            Execute(spec, ref context, ref state);
     }
 
     private CommandSpec? FindSubcommand(CommandSpec container, ref CommandContext context)
@@ -97,10 +99,18 @@ public sealed partial class CommandDispatcher
         // It may change the levels, or hand the role over.
         if (!spec.HasKeys)
             state = state with { IsAtLeader = false };
-        if (_views.Replica.Cold.IsInUse)
-            _reruns.Call(spec, ref context);
-        else
-            _executor.Call(spec, ref context);
+        _writes.AreLocal = context.Session is { Batch.HasUsedLeader: false, IsInRounds: false };
+        try
+        {
+            if (_views.Replica.Cold.IsInUse)
+                _reruns.Call(spec, ref context);
+            else
+                _executor.Call(spec, ref context);
+        }
+        finally
+        {
+            _writes.AreLocal = false;
+        }
         if (context.Waiter is Waiter waiter)
             _blocked.Wait(waiter, ref context);
     }

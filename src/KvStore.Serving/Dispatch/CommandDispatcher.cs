@@ -3,6 +3,7 @@ using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Flow;
 using KvStore.Core.Replication.Consistency;
+using KvStore.Core.Replication.Writes;
 using KvStore.Protocol.Resp;
 using KvStore.Serving.Forwarding;
 using KvStore.Serving.Forwarding.Caller;
@@ -47,6 +48,7 @@ public sealed partial class CommandDispatcher
     private readonly BlockedCommands _blocked;
     private readonly Reruns _reruns;
     private readonly WaiterRunner _waiters;
+    private readonly ClientWrites _writes;
     private readonly int _lightOutputBytes;
 
     /// <summary>Creates the dispatcher of a store.</summary>
@@ -60,7 +62,7 @@ public sealed partial class CommandDispatcher
         (_longScripts, _running) = (parts.LongScripts, parts.Running);
         _counters = parts.Statistics.Counters;
         _lightOutputBytes = Math.Min(_limits.MaxOutputBytes, ReplyBuffer.RetainedBytes / 2);
-        _dueFields = new(_views.Replica);
+        (_dueFields, _writes) = (new(_views.Replica), _views.Replica.Writes);
         _blockedClients = parts.Blocked;
         _tracked = new(_executor, parts.Tracking);
         _blocked = new(parts.Blocked, _views.Replica);

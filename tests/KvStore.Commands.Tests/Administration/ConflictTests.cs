@@ -30,7 +30,7 @@ public sealed class ConflictTests
         _store.Resp("HELLO", "3");
         _store.Resp("conflicts").ShouldBe(
             "*1\r\n%16\r\n$3\r\nkey\r\n$1\r\nk\r\n$5\r\nfield\r\n_\r\n$8\r\ndatabase\r\n:0\r\n$3\r\ncut\r\n#f\r\n$6\r\nwinner\r\n$5\r\nother\r\n$14\r\nwinner-version\r\n$20\r\n1795000000000.100@ab\r\n"
-            + "$5\r\nloser\r\n$4\r\nnode\r\n$13\r\nloser-version\r\n$17\r\n1795000000000.1@7\r\n$5\r\nat-ms\r\n:1795000000000\r\n$8\r\npossible\r\n#f\r\n"
+            + "$5\r\nloser\r\n$4\r\nnode\r\n$13\r\nloser-version\r\n$17\r\n1795000000000.2@7\r\n$5\r\nat-ms\r\n:1795000000000\r\n$8\r\npossible\r\n#f\r\n"
             + "$11\r\nwinner-kind\r\n$5\r\nvalue\r\n$12\r\nwinner-value\r\n$6\r\ntheirs\r\n$12\r\nwinner-bytes\r\n:6\r\n"
             + "$10\r\nloser-kind\r\n$5\r\nvalue\r\n$11\r\nloser-value\r\n$4\r\nmine\r\n$11\r\nloser-bytes\r\n:4\r\n");
     }
@@ -107,7 +107,7 @@ public sealed class ConflictTests
         var bytes = new byte[100];
         var length = new EntryRecord(
             RecordKind.Value,
-            new VersionStamp(Mine + 99 + (ulong)number, new(0xab)),
+            new VersionStamp(Mine + 90 + (10 * (ulong)number), new(0xab)),
             default,
             0,
             Encoding.UTF8.GetBytes(key),

@@ -122,7 +122,7 @@ internal sealed class FaultyDiskStage : IDisposable
             _queue.RunNext(end).ShouldBeTrue("the condition does not come true");
     }
 
-    /// <summary>A leader without a majority acknowledges no write, even at level one, until then.</summary>
+    /// <summary>A leader without a majority ends its stream, and writes under a new incarnation from then on.</summary>
     public void RunUntilOutOfTerm(Machine machine) =>
         RunUntil(() => ReplicaOf(machine).Status.Term?.Leader != ReplicaOf(machine).Incarnation);
 

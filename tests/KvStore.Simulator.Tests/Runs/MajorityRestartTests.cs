@@ -1,3 +1,5 @@
+using System.Text;
+using KvStore.Node.Log;
 using KvStore.Simulator.Cluster;
 using static KvStore.Simulator.Tests.Runs.MajorityStage;
 
@@ -56,6 +58,11 @@ public sealed class MajorityRestartTests
         stage.Start(stage.Leader);
 
         stage.AllShouldAnswer("MGET a b c", "[90, 100, 110]");
+        var disk = stage.Leader.Disk!;
+        var backup = disk.Find(disk.Files.Single(SetAsideBackups.IsBackup))!;
+        var bytes = new byte[backup.Length];
+        backup.Read(0, bytes);
+        Encoding.ASCII.GetString(bytes).ShouldContain("other");
     }
 
     [Theory]
@@ -79,6 +86,22 @@ public sealed class MajorityRestartTests
         stage.Start(stage.Leader);
 
         stage.Nodes.Ask(other, "INCR n").ShouldBe("2");
+    }
+
+    [Fact]
+    public void A_leader_that_alone_has_lost_power_sets_nothing_aside()
+    {
+        using var stage = new MajorityStage();
+        stage.CutOff(stage.Leader);
+        stage.Nodes.Send(stage.Leader, "INCR n");
+        stage.Nodes.Run(seconds: 1.2);
+        stage.Cluster.CutPower(stage.Leader);
+        stage.Heal();
+
+        stage.Start(stage.Leader);
+
+        FaultyDiskStage.ReplicaOf(stage.Leader).Status.Counters.Truncated.ShouldBe(1);
+        stage.Leader.Disk!.Files.ShouldNotContain(static file => SetAsideBackups.IsBackup(file));
     }
 
     [Fact]

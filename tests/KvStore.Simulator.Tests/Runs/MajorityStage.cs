@@ -1,4 +1,5 @@
 using KvStore.Core.Replication.Consistency;
+using KvStore.Core.Replication.Context;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Disk;
 using static KvStore.Simulator.Tests.Runs.FaultyDiskStage;
@@ -10,9 +11,11 @@ internal sealed class MajorityStage : IDisposable
 {
     public const string Refused = "READONLY no majority: ";
 
-    public MajorityStage(int nodes = 3, bool servesWithoutMajority = false, int backlogBytes = 1 << 24)
+    public MajorityStage(
+        int nodes = 3, bool servesWithoutMajority = false, int backlogBytes = 1 << 24,
+        long forgetAfterMs = ReplicaSettings.WhenNeeded)
     {
-        Nodes = new(nodes, vary: plan => plan with
+        Nodes = new(nodes, forgetAfterMs: forgetAfterMs, vary: plan => plan with
         {
             Disks = DiskFaults.None with { Losses = [PowerLoss.All] },
             Replica = plan.Replica with { ServesWithoutMajority = servesWithoutMajority, BacklogBytes = backlogBytes },

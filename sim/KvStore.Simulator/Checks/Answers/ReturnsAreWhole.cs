@@ -192,7 +192,8 @@ internal sealed class ReturnsAreWhole(RunView view) : Invariant(view)
         var owed = shown.Concat(stored.Values.Where(static w => w is { Kind: RecordKind.Deleted, ExpiresAtMs: 0 }))
             .Where(w => !w.IsCommitted && !IsDeadline(w) && w.Number > theirs[w.Origin].Number).ToList();
         // CopiesSurviveALoss checks that no client has seen these.
-        owed.RemoveAll(View.Plan.MayUseTerms ? View.Boundaries.IsBeyond : View.Boundaries.IsDropped);
+        owed.RemoveAll(View.Plan.HasTerms ? View.Boundaries.IsDoomed
+            : View.Plan.MayUseTerms ? View.Boundaries.IsBeyond : View.Boundaries.IsDropped);
         var (values, versions) = (new DiscardedEntries(replica), owed.Select(static w => w.Version).ToHashSet());
         values.Replicated(version => !versions.Contains(version));
         var held = replica.Returns.Held.Last!;

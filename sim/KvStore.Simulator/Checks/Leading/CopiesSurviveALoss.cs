@@ -1,5 +1,6 @@
 using KvStore.Core;
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.Consensus;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.MutationStreams;
@@ -114,9 +115,16 @@ internal sealed class CopiesSurviveALoss(RunView view) : Invariant(view)
     {
         if (written is null || _shown.GetValueOrDefault(written.Origin).Written?.Number >= written.Number)
             return;
+        // It keeps its value and not its number, which "acknowledged writes survive" checks.
+        if (IsAnsweredAtOnce(written, operation))
+            return;
         _shown[written.Origin] = (written, operation);
         Check(written.Origin);
     }
+
+    private bool IsAnsweredAtOnce(Written written, ClientOperation operation) =>
+        !View.Plan.CopiesAllCommands && LocalWrites.Include(written.WrittenClock)
+        && View.Cluster.Machines[operation.Machine].Process?.LastReplica?.Leadership.UsesTerms == true;
 
     private void Check(IncarnationId origin)
     {

@@ -12,7 +12,8 @@ namespace KvStore.Core.Replication.AntiEntropy;
 //   it. The donor has all those deletions, so none of its values is a deleted one.
 //
 // So a key keeps its dropped value until the right one is here. A removal may uncover further differences, and sessions
-// repeat until one removes nothing. Each step is logged, and a restart goes on from there.
+// repeat until one removes nothing. Each step is logged, and a restart goes on from there. Writes at level one stay
+// (LocalWrites).
 
 /// <summary>Drops the writes of <see cref="ReplicaStage.Truncation"/>, and takes their keys from a peer.</summary>
 internal sealed class Truncation(ReplicaContext context, Peers peers, Contents contents, MutationStream stream)
@@ -106,8 +107,8 @@ internal sealed class Truncation(ReplicaContext context, Peers peers, Contents c
         _hasRemoved = false;
         if (!isLast || context.Stage.Truncation is not { } running)
             return;
-        foreach (var (origin, _) in Origins.Vector().Where(mark => mark.Key != running.Origin))
-            Reapply(origin, after: session.Vector![origin].Number);
+        foreach (var (origin, _) in Origins.Vector())
+            Reapply(origin, after: session.Vector![origin].Number, running);
         Log(running with { IsLast = true });
     }
 
@@ -136,7 +137,7 @@ internal sealed class Truncation(ReplicaContext context, Peers peers, Contents c
 
     private void End(TruncationItem step)
     {
-        Origins.Of(step.Origin).Truncate(step.End);
+        Origins.Of(step.Origin).Truncate(step);
         _held = null;
         context.Durability.Forget();
         context.Stage.EndTruncation();
@@ -144,7 +145,7 @@ internal sealed class Truncation(ReplicaContext context, Peers peers, Contents c
     }
 
     // The donor cannot bring back what it lacks, although a dropped write may have replaced that here.
-    private void Reapply(IncarnationId origin, long after)
+    private void Reapply(IncarnationId origin, long after, TruncationItem running)
     {
         // The backlog may still have what an earlier truncation has dropped.
         var applied = Origins.AppliedOf(origin);
@@ -155,7 +156,7 @@ internal sealed class Truncation(ReplicaContext context, Peers peers, Contents c
             {
                 // The donor's vector leaves out the origins that are collected, whose values may be deleted.
                 var isLive = record.Kind is RecordKind.Value or RecordKind.Deleted && !contents.IsCollected(record);
-                if (isLive && stream.Merge(record))
+                if (isLive && !running.Drops(origin, record.WrittenClock) && stream.Merge(record))
                     restored.Add(record, IncarnationId.None);
             }
             if (restored.Count > 0)

@@ -202,6 +202,8 @@ internal sealed class Proposer(
         switch (term.Phase)
         {
             case Preparing(var promises):
+                // A promise counts once this replica has fetched all that its voter had. One of them has each
+                // acknowledged write, because any two majorities share a voter.
                 return TryEndPreparing(term, [.. promises.Values.Where(voter.HasAllOf)]);
             case Prepared when term.Claim == 0:
                 Propose(EmptyEntry());
@@ -234,6 +236,7 @@ internal sealed class Proposer(
         context.Clock.Observe(tail.CommittedClock);
         var round = recovered is null ? null : NextRound(recovered);
         term.EndPreparing(round, Majority);
+        term.Reached = reached.Select(static promise => promise.Position).Aggregate(VersionVector.Max);
         if (round is not null)
             Send(term, round);
         return true;

@@ -40,6 +40,9 @@ internal sealed class Term(VersionStamp stamp, ulong epoch)
 
     public TermPhase Phase { get; private set; } = new Preparing([]);
 
+    /// <summary>All that the majority had which has promised it. The leader has that too.</summary>
+    public VersionVector Reached { get; set; } = VersionVector.Empty;
+
     /// <summary>The last round that each voter has acknowledged.</summary>
     public Dictionary<ReplicaId, long> Acknowledged { get; } = [];
 

@@ -63,11 +63,23 @@ internal sealed class ClockReservation(ReplicaContext context)
     /// <summary>True while a version is stamped that the reservation on disk does not cover.</summary>
     public bool IsExceeded => _beyond != 0 && _beyond >= _limit.Synced;
 
+    /// <summary>The clock of the last of the <see cref="LocalWrites"/>.</summary>
+    public ulong LastLocal { get; private set; }
+
+    /// <summary>The clock of the last other write.</summary>
+    public ulong LastOrdered { get; private set; }
+
     private ulong Next => Math.Max((ulong)context.NowMs << HybridClock.CounterBits, context.Clock.Last);
 
-    public VersionStamp Stamp()
+    public VersionStamp Stamp(bool isLocal = false)
     {
         var clock = context.Clock.Tick(context.NowMs);
+        if (LocalWrites.Include(clock) != isLocal && context.UsesTerms)
+            clock = context.Clock.Tick(nowMs: 0);
+        if (isLocal)
+            LastLocal = clock;
+        else
+            LastOrdered = clock;
         if (context.Settings.Durable && clock >= _limit.Synced)
         {
             _beyond = clock;

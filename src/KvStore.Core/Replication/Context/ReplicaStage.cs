@@ -128,7 +128,7 @@ internal sealed class ReplicaStage
 
     public void BeginSetAside()
     {
-        Require(Progress is Joining, "set its contents aside");
+        Require(Progress is Joining || Truncation is not null, "set its contents aside");
         Enter(new SettingAside(Progress));
     }
 

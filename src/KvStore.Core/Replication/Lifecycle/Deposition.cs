@@ -4,7 +4,6 @@ namespace KvStore.Core.Replication.Lifecycle;
 /// Decides what becomes of this replica's writes beyond a recorded boundary: it drops them, or at protocol 20 may lift
 /// the boundary. The head of Boundaries.cs has the protocol.
 /// </summary>
-/// <remarks>Invariant: a replica does not go on serving writes beyond a boundary that it knows.</remarks>
 internal sealed class Deposition(
     ReplicaContext context, Peers peers, MutationStream stream, SyncReceiver receiver, Rebuild rebuild)
 {
@@ -24,7 +23,7 @@ internal sealed class Deposition(
 
     private Boundaries Boundaries => stream.Origins.Boundaries;
 
-    // A successor will end this leader's stream, and must not drop the writes at level one that follow.
+    // A successor will end this leader's stream, so the writes that follow need numbers of their own.
     private bool IsStreamOrphaned =>
         context.Term?.Leader == context.Identity.Incarnation && context.NeedsMajority && peers.Health.HasLostMajority;
 
@@ -54,6 +53,9 @@ internal sealed class Deposition(
             if (boundary.Phase == BoundaryPhase.Recorded && context.Stage.Truncation is null)
                 Heed(boundary);
         }
+        CorruptStateException.ThrowUnless(
+            !context.Stage.IsServing || Boundaries.Decided.All(boundary => stream.Origins.CountBeyond(boundary) == 0),
+            "This replica serves writes beyond a boundary.");
         if (IsStreamOrphaned)
             rebuild.BeginIncarnation();
     }
@@ -142,7 +144,12 @@ internal sealed class Deposition(
         context.Counters.Truncated += tail;
         context.Counters.Lost += tail;
         receiver.Abandon();
-        context.Stage.BeginTruncation(new(boundary.Origin, boundary.End, IsLast: false, Names: []));
+        context.Stage.BeginTruncation(new(boundary.Origin, boundary.End, IsLast: false, Names: [])
+        {
+            KeepsLocalWrites = Boundaries.IsDecided(boundary.Origin),
+        });
+        if (boundary.FollowsPowerCut && rebuild.CanBackUp)
+            context.Stage.BeginSetAside();
         context.NeedsTick = true;
     }
 }

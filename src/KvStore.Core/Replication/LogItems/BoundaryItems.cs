@@ -52,7 +52,7 @@ public sealed record BoundariesItem(IReadOnlyList<Boundary> Boundaries) : LogIte
 /// <summary>
 /// A step in dropping an origin's writes beyond its boundary. The entries that replace them follow as an
 /// <see cref="EntriesItem"/>.
-/// <code>item  origin:8 number:8 clock:8 is-last:1 count:4 name-block*</code>
+/// <code>item  origin:8 number:8 clock:8 flags:1 count:4 name-block*</code>
 /// </summary>
 /// <param name="Origin">The origin.</param>
 /// <param name="End">Its last mutation that stays. Any step undoes a later flush.</param>
@@ -61,15 +61,22 @@ public sealed record BoundariesItem(IReadOnlyList<Boundary> Boundaries) : LogIte
 public sealed record TruncationItem(IncarnationId Origin, OriginMark End, bool IsLast, IReadOnlyList<byte[]> Names)
     : LogItem
 {
-    /// <summary>Whether a write is beyond the boundary.</summary>
-    public bool Drops(IncarnationId writer, ulong writtenClock) => writer == Origin && writtenClock > End.Clock;
+    private const byte LastFlag = 1;
+    private const byte KeepsLocalWritesFlag = 2;
+
+    /// <summary>True for the boundary of a term, which spares the <see cref="LocalWrites"/>.</summary>
+    public bool KeepsLocalWrites { get; init; }
+
+    /// <summary>Whether a write is beyond the boundary, and does not stay.</summary>
+    public bool Drops(IncarnationId writer, ulong writtenClock) =>
+        writer == Origin && writtenClock > End.Clock && !(KeepsLocalWrites && LocalWrites.Include(writtenClock));
 
     internal static void WriteFields(ByteWriter to, TruncationItem item)
     {
         to.Incarnation(item.Origin);
         to.Int64(item.End.Number);
         to.UInt64(item.End.Clock);
-        to.Flag(item.IsLast);
+        to.Byte((byte)((item.IsLast ? LastFlag : 0) | (item.KeepsLocalWrites ? KeepsLocalWritesFlag : 0)));
         to.Int32(item.Names.Count);
         foreach (var name in item.Names)
             to.Block(name);
@@ -77,10 +84,12 @@ public sealed record TruncationItem(IncarnationId Origin, OriginMark End, bool I
 
     internal static TruncationItem ReadFields(ref ByteReader from)
     {
-        var (origin, end, isLast) = (from.Incarnation(), new OriginMark(from.Number(), from.UInt64()), from.Flag());
+        var (origin, end, flags) = (from.Incarnation(), new OriginMark(from.Number(), from.UInt64()), from.Byte());
+        if (flags > (LastFlag | KeepsLocalWritesFlag))
+            throw from.Malformed("a truncation with an unknown flag");
         var names = new byte[from.Count(sizeof(int))][];
         foreach (ref var name in names.AsSpan())
             name = from.Block().ToArray();
-        return new(origin, end, isLast, names);
+        return new(origin, end, (flags & LastFlag) != 0, names) { KeepsLocalWrites = flags >= KeepsLocalWritesFlag };
     }
 }

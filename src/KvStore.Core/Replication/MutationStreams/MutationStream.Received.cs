@@ -145,7 +145,7 @@ internal sealed partial class MutationStream
                 isWhole = false;
                 continue;
             }
-            clock = record.WrittenClock;
+            progress.NoteWrite(clock = record.WrittenClock);
             contents.RenewalHistory.Note(record);
             if (!contents.IsCollected(record))
                 contents.Apply(record, out _);
@@ -153,7 +153,7 @@ internal sealed partial class MutationStream
         // What lies beyond too many gaps is in the keyspace, and asked for again.
         if (!progress.CanAdd(message.First, message.Last) || contents.Patches.Failures > failures)
         {
-            progress.Saw(clock);
+            progress.SawUpTo(clock);
             progress.Announce(message.Last);
             return;
         }
@@ -261,7 +261,7 @@ internal sealed partial class MutationStream
     private bool MayTake(Mutations message)
     {
         // The first chunk would clear it anyway, and until then the keyspace may hold contents to set aside.
-        if (!context.Stage.IsComplete && context.Stage.Source is null)
+        if (context.Stage is { IsComplete: false, Source: null } or { IsSettingAside: true })
             return false;
         // To a replica that loads, what is older than its donor's watermark comes with a chunk, or was deleted. It is
         // not noted as held: the transfer may end before.
@@ -322,7 +322,7 @@ internal sealed partial class MutationStream
             return true;
         // An earlier record of the message has made a base expire.
         context.Outbox.Persist(new MutationsItem(message));
-        progress.Saw(clock);
+        progress.SawUpTo(clock);
         return false;
     }
 
@@ -341,7 +341,7 @@ internal sealed partial class MutationStream
         for (var number = message.First; number <= message.Last; number++)
         {
             var record = records.Read();
-            clock = record.WrittenClock;
+            progress.NoteWrite(clock = record.WrittenClock);
             contents.RenewalHistory.Note(record);
             // A write may replace what has expired, which listeners must learn of as such.
             if (!(contents.Keyspace.UsesFieldDeadlines && contents.Live.ExpireReplacedField(record))

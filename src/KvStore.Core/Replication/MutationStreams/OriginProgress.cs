@@ -14,6 +14,8 @@ public sealed class OriginProgress
 
     private readonly List<(long First, long Last, ulong Clock)> _beyond = [];
     private ulong _seen;
+    private ulong _seenOrdered;
+    private ulong _lastLocal;
 
     /// <summary>Mutations 1 … Applied are all held.</summary>
     public long Applied { get; private set; }
@@ -58,6 +60,9 @@ public sealed class OriginProgress
     /// </summary>
     public ulong SeenBeyond => _seen > Clock ? _seen : 0;
 
+    /// <summary>The same without the <see cref="LocalWrites"/>.</summary>
+    internal ulong SeenOrderedBeyond => _seenOrdered > Clock ? _seenOrdered : 0;
+
     /// <summary>How often something has arrived out of order, and the highest clock of it.</summary>
     public OriginMark BeyondMark { get; private set; }
 
@@ -74,12 +79,15 @@ public sealed class OriginProgress
     internal void ForgetAnnounced() => Known = _beyond.Count > 0 ? _beyond[^1].Last : Applied;
 
     /// <summary>Forgets the mutations after a mark, because their entries were dropped.</summary>
-    internal void Truncate(OriginMark end)
+    internal void Truncate(TruncationItem truncation)
     {
+        var end = truncation.End;
         _beyond.RemoveAll(range => range.First > end.Number);
         Applied = Math.Min(Applied, end.Number);
         Clock = Math.Min(Clock, end.Clock);
-        _seen = Math.Min(_seen, end.Clock);
+        (_seen, _seenOrdered) = (Math.Min(_seen, end.Clock), Math.Min(_seenOrdered, end.Clock));
+        if (truncation.KeepsLocalWrites && HasLocalWriteAfter(end.Clock))
+            Saw(_lastLocal);
         ForgetAnnounced();
     }
 
@@ -87,9 +95,27 @@ public sealed class OriginProgress
     public void Saw(ulong clock)
     {
         _seen = Math.Max(_seen, clock);
+        _seenOrdered = Math.Max(_seenOrdered, LocalWrites.Include(clock) ? 0 : clock);
+        NoteWrite(clock);
         if (clock > Clock)
             NoteBeyond(clock);
     }
+
+    /// <summary>The same for entries of both kinds, of which only the last clock is known.</summary>
+    internal void SawUpTo(ulong clock)
+    {
+        _seenOrdered = Math.Max(_seenOrdered, LocalWrites.Include(clock) ? clock - 1 : clock);
+        Saw(clock);
+    }
+
+    /// <summary>Takes note of a write that is applied, which a truncation may leave without its number.</summary>
+    internal void NoteWrite(ulong clock)
+    {
+        if (LocalWrites.Include(clock) && clock > _lastLocal)
+            _lastLocal = clock;
+    }
+
+    internal bool HasLocalWriteAfter(ulong clock) => _lastLocal > clock;
 
     /// <summary>Claims that all there is of the origin is held.</summary>
     public void Close() => IsClosed = true;

@@ -84,7 +84,8 @@ internal sealed class Origins(ReplicaContext context, Registrations registration
         var last = progress is { Beyond: [.., var range] } ? range.Last : AppliedOf(boundary.Origin);
         if (last > boundary.End.Number)
             return last - boundary.End.Number;
-        return progress?.SeenBeyond > boundary.End.Clock ? 1 : 0;
+        var seen = Boundaries.IsDecided(boundary.Origin) ? progress?.SeenOrderedBeyond : progress?.SeenBeyond;
+        return seen > boundary.End.Clock ? 1 : 0;
     }
 
     /// <summary>
@@ -147,6 +148,7 @@ internal sealed class Origins(ReplicaContext context, Registrations registration
     {
         var former = context.Identity.Incarnation;
         Of(former).CoverUpTo(new OriginMark(Pending.Last, context.Clock.Last));
+        Of(former).NoteWrite(context.Reservation.LastLocal);
         var next = ByteHash.Mix(former.Value ^ 0x9e3779b97f4a7c15, context.Clock.Tick(context.NowMs));
         context.Identity.Incarnation = new IncarnationId(next == 0 ? 1 : next);
         _others.Remove(context.Identity.Incarnation);

@@ -19,6 +19,9 @@ namespace KvStore.Core.Replication.Returning;
 /// </summary>
 internal sealed class Cutoffs
 {
+    /// <summary>In place of a number: a boundary has ended the stream, so only <see cref="LocalWrites"/> count.</summary>
+    private const long EndedStream = long.MaxValue;
+
     private readonly Dictionary<IncarnationId, (OriginMark Seen, OriginMark Own, bool IsExact)> _origins = [];
 
     // The earlier merges of writes that this replica shares.
@@ -28,13 +31,13 @@ internal sealed class Cutoffs
     /// <param name="own">The replica's progress for each origin, except those that the majority must have.</param>
     /// <param name="theirs">The majority's vector.</param>
     /// <param name="registry">The majority's registry.</param>
-    /// <param name="backlog">Gives the clock of a number, which the mark of a closed origin lacks.</param>
+    /// <param name="stream">Has the boundaries, and the clock of a number, which a closed mark lacks.</param>
     /// <param name="watermark">Every replica that this one knew had all writes up to it.</param>
     public Cutoffs(
         IEnumerable<KeyValuePair<IncarnationId, OriginProgress>> own,
         VersionVector theirs,
         ReplicaRegistry registry,
-        Backlog backlog,
+        MutationStream stream,
         Watermark watermark)
     {
         foreach (var (origin, progress) in own)
@@ -42,7 +45,13 @@ internal sealed class Cutoffs
             var mark = theirs[origin];
             if (HasAllWrites(mark, progress))
                 continue;
-            var exactClock = ExactClock(origin, progress, mark, registry, backlog);
+            if (stream.Origins.Boundaries.Decided.FirstOrDefault(one => one.Origin == origin) is { End: var end })
+            {
+                if (progress.HasLocalWriteAfter(end.Clock))
+                    _origins[origin] = (new(EndedStream, end.Clock), new(progress.Applied, progress.Clock), true);
+                continue;
+            }
+            var exactClock = ExactClock(origin, progress, mark, registry, stream.Backlog);
             var clock = Math.Max(LeastClock(progress, mark), exactClock ?? 0);
             // An old copy collects without the replicas that it never knew. Its deletions are gone, so it cannot merge.
             var isShared = watermark.Collected[origin].Number <= mark.Number;
@@ -101,7 +110,8 @@ internal sealed class Cutoffs
         _receipts.Exists(receipt => receipt.Last.Incarnation == version.Incarnation && version <= receipt.Last);
 
     public bool IsUnseen(VersionStamp version) =>
-        _origins.TryGetValue(version.Incarnation, out var origin) && version.Clock > origin.Seen.Clock;
+        _origins.TryGetValue(version.Incarnation, out var origin) && version.Clock > origin.Seen.Clock
+        && (origin.Seen.Number != EndedStream || LocalWrites.Include(version.Clock));
 
     /// <summary>False if the cutoff of an unseen version is only a lower bound.</summary>
     public bool IsExact(VersionStamp version) => _origins[version.Incarnation].IsExact;

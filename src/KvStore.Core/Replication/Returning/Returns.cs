@@ -1,3 +1,4 @@
+using KvStore.Core.Memory;
 using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.Returning;
@@ -44,6 +45,10 @@ public sealed class Returns
     /// Meanwhile the keyspace does not change and the replica does not load.
     /// </summary>
     public bool MustSetAside => _context.Stage.IsSettingAside;
+
+    /// <summary>Names that backup if it precedes a truncation, which keeps the replica's id; otherwise null.</summary>
+    public ulong? SurplusId =>
+        _context.Stage.Truncation is { } one ? ByteHash.Mix(one.Origin.Value, one.End.Clock) : null;
 
     /// <summary>True during a rebuild that keeps only the writes which the peers lack.</summary>
     public bool KnowsUnreplicated => Rebuild.IsOnPeers;

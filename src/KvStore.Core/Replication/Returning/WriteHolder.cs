@@ -80,16 +80,15 @@ internal sealed class WriteHolder(
         var own = new OriginProgress();
         own.CoverUpTo(new(stream.Origins.Pending.Last, context.Clock.Last));
         // A committed entry is on a majority, a live origin has its own writes, and dropped writes are not merged.
-        var dropped = context.Stage.Truncation?.Origin ?? IncarnationId.None;
+        var dropped = context.Stage.Truncation is { KeepsLocalWrites: false } old ? old.Origin : IncarnationId.None;
         HashSet<IncarnationId> skipped =
             [peers.Registrations.CommitOrigin, .. holders.Select(static peer => peer.Replica), dropped];
-        skipped.UnionWith(stream.Origins.Boundaries.Decided.Select(static boundary => boundary.Origin));
         return new(
             stream.Origins.Others.Append(new(context.Identity.Incarnation, own))
                 .Where(origin => !skipped.Contains(origin.Key)),
             holders.Select(static peer => peer.Vector).Aggregate(VersionVector.Max),
             registry,
-            stream.Backlog,
+            stream,
             context.Watermark);
     }
 

@@ -56,12 +56,18 @@ public sealed partial class ClientWrites
     /// <summary>False while writes should wait for the clock reservation to reach the disk.</summary>
     public bool MayStamp => _context.Reservation.MayStamp;
 
+    /// <summary>While true, the writes are <see cref="LocalWrites"/>.</summary>
+    public bool AreLocal { get; set; }
+
+    /// <summary>The clock of the last write that a boundary could drop.</summary>
+    public ulong LastOrderedClock => _context.Reservation.LastOrdered;
+
     internal bool MayStampOrExtend() => _context.Reservation.MayStampOrExtend();
 
     /// <summary>A version that no node will use again, above every version that this replica has seen.</summary>
     public VersionStamp NextStamp() => Scope.IsDrafting
         ? _context.Reservation.Stamp() with { Incarnation = Scope.DraftOrigin }
-        : _context.Reservation.Stamp();
+        : _context.Reservation.Stamp(AreLocal);
 
     /// <summary>Writes an entry.</summary>
     /// <param name="key">The storage key.</param>
@@ -248,7 +254,7 @@ public sealed partial class ClientWrites
     internal void ReserveEvictionClock(long expiresAtMs)
     {
         if (expiresAtMs == 0 && MayBeEvictedByPeer)
-            _context.Reservation.Stamp();
+            _context.Reservation.Stamp(AreLocal);
     }
 
     internal static void ThrowUnlessApplied(ApplyOutcome outcome, VersionStamp version)

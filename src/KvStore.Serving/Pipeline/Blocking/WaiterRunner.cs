@@ -137,7 +137,7 @@ internal sealed class WaiterRunner(
             context.Point(ArgumentsFor(waiter, key));
             var receipts = waiter.Session.Remote?.Receipts;
             receipts?.BeginRun();
-            executor.CallBlocking(ref context);
+            CallAtItsLevel(waiter, ref context);
             receipts?.EndServing(_output.Written);
         }
         else
@@ -153,6 +153,19 @@ internal sealed class WaiterRunner(
         queues.Remove(waiter);
         waiter.Answer(_output.Written);
         _output.Clear();
+    }
+
+    private void CallAtItsLevel(Waiter waiter, ref CommandContext context)
+    {
+        _replica.Writes.AreLocal = !waiter.NeedsLeader && !waiter.Session.Batch.HasUsedLeader;
+        try
+        {
+            executor.CallBlocking(ref context);
+        }
+        finally
+        {
+            _replica.Writes.AreLocal = false;
+        }
     }
 
     // A pop must take from the key that is ready: on its other keys, earlier waiters may not have had their turn.

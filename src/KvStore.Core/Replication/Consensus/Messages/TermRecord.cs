@@ -9,7 +9,7 @@ namespace KvStore.Core.Replication.Messages;
 /// <code>
 ///   record    generation:8 number:8 term:16 epoch:8 voters:4 vote:8 start count:4 boundary*
 ///   start     number:8 clock:8
-///   boundary  origin:8 record-number:8 number:8 clock:8 time:8
+///   boundary  origin:8 record-number:8 number:8 clock:8 time:8 (its top bit: follows a power cut)
 ///   receipt   zero:8 ones:8 record
 /// </code>
 /// </summary>
@@ -23,6 +23,7 @@ public sealed record TermRecord(ulong Generation, long Number, VersionStamp Term
 
     private const int FixedBytes = 72;
     private const int BoundaryBytes = 40;
+    private const ulong PowerCutBit = 1UL << 63;
 
     /// <summary>The origin of the term's stream.</summary>
     public IncarnationId Leader => Term.Incarnation;
@@ -105,7 +106,7 @@ public sealed record TermRecord(ulong Generation, long Number, VersionStamp Term
             to.Int64(boundary.Round);
             to.Int64(boundary.End.Number);
             to.UInt64(boundary.End.Clock);
-            to.Int64(boundary.AtMs);
+            to.UInt64((ulong)boundary.AtMs | (boundary.FollowsPowerCut ? PowerCutBit : 0));
         }
     }
 
@@ -134,7 +135,11 @@ public sealed record TermRecord(ulong Generation, long Number, VersionStamp Term
         foreach (ref var boundary in boundaries.AsSpan())
         {
             var (origin, round) = (from.Incarnation(), from.Number());
-            boundary = new(origin, round, BoundaryPhase.Recorded, new(from.Number(), from.UInt64()), from.Number());
+            var (end, time) = (new OriginMark(from.Number(), from.UInt64()), from.UInt64());
+            boundary = new(origin, round, BoundaryPhase.Recorded, end, (long)(time & ~PowerCutBit))
+            {
+                FollowsPowerCut = time >= PowerCutBit,
+            };
         }
         return boundaries;
     }

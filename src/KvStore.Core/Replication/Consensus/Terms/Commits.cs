@@ -12,10 +12,11 @@ namespace KvStore.Core.Replication.Consensus;
 // 3. Commit. A reply leaves when a majority has logged the stream as far as the reply's node had applied it. A voter
 //    votes only in the term that it has promised last, on disk (Ballot).
 //    No timeout releases a reply.
-// 4. Truncation. A replica drops what it has beyond a boundary (Deposition).
+// 4. Truncation. A replica drops what it has beyond a boundary (Deposition), except writes at level one (LocalWrites).
 //
 // So an acknowledged write survives. A majority logged it before any of them promised a later term. Every later
-// claimant hears one of them, fetches the write, and puts the boundary after it.
+// claimant hears one of them, fetches the write, and puts the boundary after it. A logged write is not synced yet, so
+// this fails if a majority loses power at once.
 //
 // The node of the client counts the majority. A leader logs a write before it sends it, so a follower that has the
 // write knows of two copies. With three voters it therefore sends no message. With more, it asks the leader.
@@ -113,7 +114,7 @@ public sealed class Commits
             return mark.Number <= boundary.End.Number ? CommitStanding.Committed : CommitStanding.Dropped;
         if (Follow() is { } record && record.Leader == term.Leader)
             return mark.Number <= Count(record) ? CommitStanding.Committed : CommitStanding.Open;
-        // A later term that has set no boundary has adopted the whole stream.
+        // If it had a boundary, the record would still list that. So a later term has adopted the whole stream.
         return _context.Term?.HasBoundariesSince(term) == true ? CommitStanding.Committed : CommitStanding.Dropped;
     }
 

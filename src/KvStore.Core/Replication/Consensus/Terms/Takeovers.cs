@@ -33,13 +33,13 @@ internal sealed class Takeovers(
     public bool HaveAllWrites(List<Promise> promises, Mutations? recovered)
     {
         var absent = peers.Registry.VotingNodes - promises.Count;
-        var inDoubt = promises.Count(promise => IsInDoubt(promise.Replica));
+        var inDoubt = promises.Count(promise => IsInDoubt(promise.Replica) != false);
         if (!MayLackWrites(electorate.Total, absent, inDoubt))
             return true;
         // A leader logs each write before it sends it.
         var last = (recovered is null ? null : TermRecord.Of(recovered)) ?? context.Term;
         return promises.Exists(promise =>
-            !IsInDoubt(promise.Replica) && electorate.Find(promise.Replica)?.VoterId == last?.LeaderVote);
+            IsInDoubt(promise.Replica) == false && electorate.Find(promise.Replica)?.VoterId == last?.LeaderVote);
     }
 
     /// <summary>The record of a term that has committed every earlier entry. Pending mutations are published.</summary>
@@ -49,17 +49,26 @@ internal sealed class Takeovers(
         Voters = electorate.Total,
         LeaderVote = electorate.IsVoting ? electorate.Find(Self)?.VoterId ?? ReplicaId.None : ReplicaId.None,
         Start = new(origins.Pending.Last, context.Clock.Last),
-        Boundaries = [.. NewBoundary(number).Concat(KeptBoundaries()).Take(MaxBoundaries)],
+        Boundaries = [.. NewBoundary(number, term.Reached).Concat(KeptBoundaries()).Take(MaxBoundaries)],
     };
 
-    private IEnumerable<Boundary> NewBoundary(long number)
+    private IEnumerable<Boundary> NewBoundary(long number, VersionVector reached)
     {
         if (context.Term is not { Leader: var lost } last || lost == Self || leadership.HasHandedOverFrom(last))
             return [];
         if (IsClosed(lost))
             return [];
-        var progress = origins.Of(lost);
-        return [new(lost, number, BoundaryPhase.Recorded, new(progress.Applied, progress.Clock), context.NowMs)];
+        var end = new OriginMark(origins.AppliedOf(lost), origins.Of(lost).Clock);
+        CorruptStateException.ThrowUnless(
+            end.Number >= reached[lost].Number, "A boundary would cut off a write that a voter has promised with.");
+        var inDoubt = electorate.Voters.Count(voter => IsInDoubt(voter.Incarnation) == true);
+        return
+        [
+            new(lost, number, BoundaryPhase.Recorded, end, context.NowMs)
+            {
+                FollowsPowerCut = electorate.Total.IsMajority(inDoubt),
+            },
+        ];
     }
 
     // A forgotten replica may still have writes of a closed origin.
@@ -69,6 +78,7 @@ internal sealed class Takeovers(
     private bool IsClosed(IncarnationId origin) =>
         origins.Find(origin) is { IsClosed: true } || context.Watermark.Collected[origin].IsClosed;
 
-    private bool IsInDoubt(IncarnationId voter) =>
-        voter == Self ? context.Unsynced.IsInDoubt : peers.Find(voter)?.Status?.IsInDoubt != false;
+    // Null for a voter that has sent no status.
+    private bool? IsInDoubt(IncarnationId voter) =>
+        voter == Self ? context.Unsynced.IsInDoubt : peers.Find(voter)?.Status?.IsInDoubt;
 }

@@ -24,6 +24,9 @@ public sealed record Boundary(IncarnationId Origin, long Round, BoundaryPhase Ph
     /// <summary>The processes that have no later mutation, and take none.</summary>
     public IReadOnlyCollection<IncarnationId> Witnesses { get; init; } = [];
 
+    /// <summary>True if a majority had lost power, so that acknowledged writes may lie beyond it.</summary>
+    public bool FollowsPowerCut { get; init; }
+
     /// <summary>Whether it replaces another of the same origin.</summary>
     public bool Outranks(Boundary other) => Rank.CompareTo(other.Rank) > 0;
 
