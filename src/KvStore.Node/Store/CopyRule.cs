@@ -9,8 +9,8 @@ using KvStore.Serving.Pipeline;
 
 namespace KvStore.Node.Store;
 
-/// <summary>Tells which batches <c>wait-for-copy</c> applies to, and keeps the log's promise true for them.</summary>
-internal sealed class CopyRule(Replica replica)
+/// <summary>Tells which batches <c>wait-for-copy</c> applies to.</summary>
+internal sealed partial class CopyRule(Replica replica)
 {
     private readonly CopyWait _copies = replica.CopyWait;
     private readonly KeyReads _reads = new(replica.Data);
@@ -26,16 +26,8 @@ internal sealed class CopyRule(Replica replica)
     {
         if (replica.Leadership.UsesTerms && (_copies.Mode != CopyMode.On || LeadsLastTerm))
             return false;
-        if (!_copies.MustWait && !_copies.HasPromise && !_copies.IsPromiseOutdated)
+        if (!KeepProtocol20Promise(batch, numberBefore))
             return false;
-        if (_copies.Mode == CopyMode.Auto && !batch.Session.HasUsedLeader)
-        {
-            var isWrite = replica.Status.LastNumber != numberBefore || batch.Commands.HasWrites;
-            if (batch.Session.StaysLocal(isWrite))
-                return ReplyAtOnce(isWrite);
-        }
-        if (_copies.IsPromiseOutdated && replica.Ready && !StatusCommands.AreAll(batch.Commands))
-            _copies.RenewPromise(numberBefore);
         // The copy of a large write takes long, and reads of other keys need not wait for it.
         return _copies.MustWait
             && !_reads.ShowNothingSince(batch.Commands, batch.Session.Database, _copies.ConfirmedClock);
@@ -72,12 +64,5 @@ internal sealed class CopyRule(Replica replica)
         if (LeadsLastTerm && replica.Writes.LastOrderedClock != orderedBefore)
             return true;
         return _copies.Mode == CopyMode.On && !batch.Session.HasUsedLeader && replica.Quorum.MissingMajority is null;
-    }
-
-    private bool ReplyAtOnce(bool isWrite)
-    {
-        if (isWrite && _copies.HasPromise && replica.Ready)
-            _copies.EndPromise();
-        return false;
     }
 }

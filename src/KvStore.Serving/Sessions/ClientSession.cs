@@ -273,10 +273,6 @@ public sealed partial class ClientSession : ICommandClient
     // Neither a round's draft nor a read that its barrier has admitted can wait.
     bool ICommandClient.MayRunInSlices(CommandSpec spec) => !IsInRounds && (Batch.Read is null || !spec.HasKeys);
 
-    /// <summary>Whether its plain writes, or plain reads, stay on their node even if there is a leader.</summary>
-    public bool StaysLocal(bool isWrite) =>
-        (isWrite ? PreferredLevels.Write : PreferredLevels.Read) == ConsistencyLevel.One;
-
     /// <summary>Takes the levels that its client has chosen, else that of its user, else those of the node.</summary>
     internal void UpdateLevels()
     {

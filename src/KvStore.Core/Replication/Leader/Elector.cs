@@ -3,9 +3,8 @@ using KvStore.Core.Versioning;
 namespace KvStore.Core.Replication.Leader;
 
 // Writes run on one elected replica, as in primary-copy replication. One leader serves all keys of a group, because
-// transactions and scripts may name any of them, and every node applies every write anyway. At protocol 20 the election
-// needs no majority, so each side of a partition has a leader, and only the higher levels get a term (Quorum). From 21
-// on it only nominates: a claimant leads once a majority has given it a term, and while it hears one (Commits).
+// transactions and scripts may name any of them, and every node applies every write anyway. The election only
+// nominates: a claimant leads once a majority has given it a term, and while it hears one (Commits).
 //
 // Each status says whom its sender follows, and whether the sender is eligible: it serves, accepts writes, is not
 // stopping, and has a time that it trusts and that is close to its peers' (MedianTime). The rules use the states and
@@ -42,7 +41,7 @@ namespace KvStore.Core.Replication.Leader;
 /// Elects the leader without a quorum: it takes this replica through each <see cref="Role"/>. Each replica's view
 /// travels in its statuses.
 /// </summary>
-internal sealed class Elector
+internal sealed partial class Elector
 {
     private readonly ReplicaContext _context;
     private readonly Peers _peers;
@@ -171,9 +170,6 @@ internal sealed class Elector
             _takeover.OnFollowed(status);
         Update();
     }
-
-    /// <inheritdoc cref="Takeover.LastOf"/>
-    public long? LastHandedOverBy(IncarnationId peer) => _takeover.LastOf(peer);
 
     /// <inheritdoc cref="Takeover.HasAllOf"/>
     public bool HasHandedOverFrom(TermRecord record) => _takeover.HasAllOf(record);

@@ -7,7 +7,7 @@ namespace KvStore.Core.Replication.Leader;
 /// Invariants: an active leader serves and claims the role, and a replica follows only a live peer that claims it. Two
 /// replicas may lead at once; the safety of consensus does not depend on the election.
 /// </remarks>
-public sealed class Leadership
+public sealed partial class Leadership
 {
     private readonly ReplicaContext _context;
     private readonly Peers _peers;
@@ -162,13 +162,7 @@ public sealed class Leadership
         // A term has adopted all earlier streams.
         if (leader == Self || _context.Term is not null)
             return true;
-        if (HasBoundary(leader))
-            return AppliedOf(leader) >= _origins.Boundaries.LimitOf(leader);
-        // It may have handed over just before it failed.
-        if (_peers.Find(leader) is not { IsHeard: true, Status: { } status })
-            return AppliedOf(leader) >= _election.LastHandedOverBy(leader);
-        // One that follows this claim has stopped leading.
-        return status.Leader.Names(Self, _election.View.Claim) && AppliedOf(leader) >= status.Applied[leader].Number;
+        return HasAllProtocol20WritesOf(leader);
     }
 
     /// <summary>

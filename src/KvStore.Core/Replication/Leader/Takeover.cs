@@ -17,7 +17,8 @@ namespace KvStore.Core.Replication.Leader;
 /// The time between a claim and the first command. The claimant waits until its peers follow it, and applies what they
 /// had then. So it neither runs beside the former leader nor misses a write of it, unless some node has an outage.
 /// </summary>
-internal sealed class Takeover(ReplicaContext context, Peers peers, Causality causality, SyncScheduler scheduler)
+internal sealed partial class Takeover(
+    ReplicaContext context, Peers peers, Causality causality, SyncScheduler scheduler)
 {
     // The status with which each peer first followed the claim.
     private readonly Dictionary<IncarnationId, ReplicaStatus> _targets = [];
@@ -29,9 +30,6 @@ internal sealed class Takeover(ReplicaContext context, Peers peers, Causality ca
     public void Forget() => _targets.Clear();
 
     public void OnFollowed(ReplicaStatus status) => _targets.TryAdd(status.Replica, status);
-
-    /// <summary>A peer's own last mutation when it first followed the claim; null if it has not followed.</summary>
-    public long? LastOf(IncarnationId peer) => _targets.GetValueOrDefault(peer)?.Applied[peer].Number;
 
     /// <summary>Whether a term's leader has stepped down for this claim, and all its writes are here.</summary>
     public bool HasAllOf(TermRecord record)

@@ -2,23 +2,16 @@ using System.Runtime.InteropServices;
 
 namespace KvStore.Core.Replication.MutationStreams;
 
-// A leader that fails may have logged writes that no peer received. With CopyWait no client was told of them, and
-// merging them later could undo acknowledged writes: a late pop would remove a job that nobody received. So the
-// successor decides once where they end, as Kafka's leader epochs do. Every status carries the boundaries.
+// A leader that fails may have logged writes that no majority received. No client was told of them, and merging them
+// later could undo acknowledged writes: a late pop would remove a job that nobody received. So the record of the next
+// term decides once where they end, as Kafka's leader epochs do (Takeovers). Every status carries the last record.
 //
-// 1. Proposed. A claimant that hears every replica but the lost leader proposes a boundary (Handover). Each follower
-//    raises it to what it has of that origin, and takes nothing beyond it. A follower adds those of lost claimants.
-// 2. Recorded. Once all have answered and the claimant has fetched their writes, it records the boundary, and runs its
-//    first command. A forwarded request without a receipt up to the boundary has not run, and runs now (Receipts).
-// 3. A replica that has writes beyond a recorded boundary drops them if its log shows that no client was told of them
-//    (Deposition, Truncation).
-// 4. Lifted. Otherwise it has served as the other side of a partition. It lifts the boundary, and the writes merge. A
-//    proposal that cannot be recorded is lifted too.
+// 1. During the election, a voter already limits what it takes of the previous leader (Fence).
+// 2. Once the record is committed, no replica takes a mutation beyond the boundary. A forwarded request without a
+//    receipt up to the boundary has not run, and runs now (Receipts).
+// 3. A replica that has writes beyond the boundary drops them (Deposition, Truncation).
 //
-// No rule depends on time. A write is dropped only if every process that could have confirmed it is a witness of the
-// boundary, and a witness confirms nothing beyond it.
-//
-// Those are the rules of protocol 20. From 21 on, consensus decides each boundary, and none is lifted (Commits).
+// The head of Commits.cs shows why no acknowledged write lies beyond a boundary, unless a majority lost power.
 
 /// <summary>A limit on an origin's mutations while its boundary is being decided (<see cref="Fence"/>).</summary>
 /// <param name="Origin">The previous leader.</param>
@@ -27,27 +20,16 @@ namespace KvStore.Core.Replication.MutationStreams;
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct ExpectedLimit(IncarnationId Origin, long Number, bool IsEnd);
 
-/// <summary>The last boundary of each lost leader. Those of two replicas merge in any order.</summary>
-internal sealed class Boundaries(ReplicaContext context, Dictionary<IncarnationId, OriginProgress> progress)
+/// <summary>The last boundary of each lost leader.</summary>
+internal sealed partial class Boundaries(ReplicaContext context, Dictionary<IncarnationId, OriginProgress> progress)
 {
-    /// <summary>The writes of a leader that stays away for more failovers than this merge when it returns.</summary>
-    private const int MaxBoundaries = 16;
-
     private ExpectedLimit? _expected;
 
     /// <summary>Those of the last record.</summary>
     public IReadOnlyList<Boundary> Decided => context.Term?.Boundaries ?? [];
 
-    /// <summary>Those of protocol 20, newest first.</summary>
-    public IReadOnlyList<Boundary> All { get; private set; } = [];
-
-    /// <summary>A proposal binds only the process that has answered it, and so is not logged.</summary>
-    public List<Boundary> Proposals => [.. All.Where(IsProposal)];
-
     /// <summary>Grows with each change.</summary>
     public long Changes { get; private set; }
-
-    public static bool IsProposal(Boundary boundary) => boundary.Phase == BoundaryPhase.Proposed;
 
     public Boundary? Of(IncarnationId origin) => Find(Decided, origin) ?? Find(All, origin);
 
@@ -55,12 +37,11 @@ internal sealed class Boundaries(ReplicaContext context, Dictionary<IncarnationI
 
     public bool IsRecorded(IncarnationId origin) => Of(origin) is { Phase: BoundaryPhase.Recorded };
 
-    /// <summary>Whether a boundary of an origin is proposed or recorded.</summary>
+    /// <summary>Whether a boundary limits the mutations of an origin.</summary>
     public bool Fences(IncarnationId origin) => LimitOf(origin) != long.MaxValue;
 
     /// <summary>The last mutation of an origin that this replica may take.</summary>
-    public long LimitOf(IncarnationId origin) =>
-        Of(origin) is { Phase: not BoundaryPhase.Lifted } boundary ? boundary.End.Number : long.MaxValue;
+    public long LimitOf(IncarnationId origin) => Find(Decided, origin)?.End.Number ?? Protocol20LimitOf(origin);
 
     /// <summary>The same, or less during an election.</summary>
     public long TakenUpTo(IncarnationId origin) =>
@@ -111,32 +92,6 @@ internal sealed class Boundaries(ReplicaContext context, Dictionary<IncarnationI
             return;
         _expected = limit;
         SetLimits();
-    }
-
-    /// <summary>Takes and logs a boundary, unless a later one is known.</summary>
-    public void Merge(Boundary boundary)
-    {
-        if (!Restore(boundary))
-            return;
-        if (!IsProposal(boundary))
-            context.Outbox.PersistNow(new BoundariesItem([boundary]));
-        context.NeedsTick = true;
-    }
-
-    public void Lift(Boundary boundary) => Merge(boundary with { Phase = BoundaryPhase.Lifted, Witnesses = [] });
-
-    /// <summary>As <see cref="Merge"/>, without the log. False if nothing has changed.</summary>
-    public bool Restore(Boundary boundary)
-    {
-        if (Find(All, boundary.Origin) is { } known && !boundary.Outranks(known))
-            return false;
-        var merged = All.Where(other => other.Origin != boundary.Origin).Append(boundary)
-            .OrderByDescending(static other => (other.AtMs, other.Origin)).Take(MaxBoundaries).ToList();
-        if (merged.SequenceEqual(All))
-            return false;
-        (All, Changes) = (merged, Changes + 1);
-        SetLimits();
-        return true;
     }
 
     private static Boundary? Find(IReadOnlyList<Boundary> boundaries, IncarnationId origin)

@@ -1,7 +1,7 @@
 namespace KvStore.Core.Replication.MutationStreams;
 
-// kv.consistency.wait-for-copy at protocol 20. From 21 on, Commits decides, and this serves only a follower's own
-// writes at level one under the value on. A write takes these steps:
+// Commits decides when most replies leave. This serves only a follower's own writes at level one, under
+// kv.consistency.wait-for-copy = on. A write takes these steps:
 //
 // 1. The node applies and publishes it as usual, and ReplyGate holds the reply.
 // 2. One CopyRequest covers all writes of a round. It goes to the peer that was quickest, and to all others after 10 ms
@@ -13,24 +13,15 @@ namespace KvStore.Core.Replication.MutationStreams;
 // has the writes before its client gets the reply. Requests from other groups do wait. Commands that show no data, such
 // as PING and INFO, never wait, and neither do messages and keyspace events.
 //
-// Under auto, commands at level one do not wait, and neither do those that kv.consistency.local keeps on their node.
-//
 // If no peer confirms within the leader timeout, which a long command extends, the node replies alone. It keeps asking,
 // and waits again once a peer keeps up. With min-replicas-to-write, the waiting writes get TIMEOUT instead, and new
 // ones are refused.
-//
-// A CopyWaitItem in the log promises that replies wait, and names the peers that can confirm. So after a failure the
-// node knows whether a client may have been told of a write beyond its boundary (Boundaries).
 
 /// <summary>
 /// Semi-synchronous replication, as in MySQL: the owner holds each reply until a peer has logged this replica's
 /// mutations so far. Those of other origins are on two nodes already.
 /// </summary>
-/// <remarks>
-/// Invariant: the last <see cref="CopyWaitItem"/> of the log is true. So the item that ends its promise is in the
-/// outbox before a reply can leave without a copy.
-/// </remarks>
-public sealed class CopyWait
+public sealed partial class CopyWait
 {
     private readonly ReplicaContext _context;
     private readonly Peers _peers;
@@ -106,19 +97,9 @@ public sealed class CopyWait
     /// <summary>True if a failover has a boundary and receipts.</summary>
     public bool HasBoundaries => Mode != CopyMode.Off || _context.UsesTerms;
 
-    /// <summary>True if <see cref="RenewPromise"/> must precede the next reply that waits.</summary>
-    public bool IsPromiseOutdated => MayPromise ? Logged?.Origin != _origin : Logged is not null;
-
-    /// <summary>True if <see cref="EndPromise"/> must precede the reply to a write that does not wait.</summary>
-    public bool HasPromise => Logged is not null;
-
     internal bool NeedsFlush => _isRequestDue;
 
     private bool NeedsCopies => State is CopyState.On or CopyState.Refusing;
-
-    private bool MayPromise => NeedsCopies && HasWitnesses;
-
-    private CopyWaitItem? Logged => _context.CopyPromise;
 
     private long Last => _stream.Origins.Pending.Last;
 
@@ -134,31 +115,11 @@ public sealed class CopyWait
     /// <summary>Whether a peer's log counts as a copy.</summary>
     public bool IsWitness(IncarnationId peer) => _witnesses.Contains(peer);
 
-    /// <summary>
-    /// Logs what replies wait for from now on. Until then the last promise holds, also that of an earlier process, so a
-    /// node that has answered nobody can still drop its writes.
-    /// </summary>
-    /// <param name="after">The last mutation that an earlier reply may have shown.</param>
-    public void RenewPromise(long after) => Log(after, MayPromise ? _witnesses : []);
-
-    /// <summary>Logs that a write is acknowledged without a copy, so that no boundary drops it.</summary>
-    public void EndPromise() => Log(Last, []);
-
     /// <summary>Asks all peers, from the next flush on and until one of them confirms quickly.</summary>
     public void Hedge()
     {
         _quickest = IncarnationId.None;
         _isRequestDue |= _open is not null;
-    }
-
-    internal void Restore(CopyWaitItem item) => _context.CopyPromise = item.Witnesses.Count > 0 ? item : null;
-
-    /// <summary>Whether the log shows that no client was told of a write beyond a boundary.</summary>
-    internal bool IsUnacknowledgedBeyond(Boundary boundary)
-    {
-        if (Logged is not { } promise || promise.Origin != boundary.Origin)
-            return false;
-        return promise.After <= boundary.End.Number && promise.Witnesses.All(boundary.Witnesses.Contains);
     }
 
     /// <summary>Sends the request that is due. The pending mutations must have been published.</summary>
@@ -219,9 +180,7 @@ public sealed class CopyWait
         State = FindState();
         if (State == CopyState.Off)
             (_isOverdue, _isRequestDue, _requested, _open) = (false, false, 0, null);
-        // The replies that wait are about to leave.
-        if (!NeedsCopies && _awaited > _confirmed && HasPromise)
-            EndPromise();
+        EndPromiseIfAlone();
     }
 
     private CopyState FindState()
@@ -249,16 +208,6 @@ public sealed class CopyWait
             return;
         _registry = _peers.Registry.Hash;
         _witnesses = [.. _peers.Registrations.OtherCopies.Select(static entry => entry.Incarnation)];
-        if (Logged is not { } promise || promise.Origin != _origin || promise.Witnesses.SequenceEqual(_witnesses))
-            return;
-        // A witness that is gone may have confirmed any write so far.
-        Log(after: promise.Witnesses.All(IsWitness) ? promise.After : Last, _witnesses);
-    }
-
-    private void Log(long after, IncarnationId[] witnesses)
-    {
-        var item = new CopyWaitItem(_origin, after, witnesses);
-        _context.Outbox.PersistNow(item);
-        Restore(item);
+        PromiseNewWitnesses();
     }
 }

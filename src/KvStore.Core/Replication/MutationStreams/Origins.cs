@@ -4,7 +4,7 @@ using KvStore.Core.Storage;
 namespace KvStore.Core.Replication.MutationStreams;
 
 /// <summary>How much of every origin's numbered mutations is held here, this replica's own included.</summary>
-internal sealed class Origins(ReplicaContext context, Registrations registrations)
+internal sealed partial class Origins(ReplicaContext context, Registrations registrations)
 {
     private readonly Dictionary<IncarnationId, OriginProgress> _others = [];
 
@@ -68,14 +68,6 @@ internal sealed class Origins(ReplicaContext context, Registrations registration
     /// <summary>The number up to which all of an origin's mutations are held.</summary>
     public long AppliedOf(IncarnationId origin) =>
         origin == context.Identity.Incarnation ? Pending.Last : Find(origin)?.Applied ?? 0;
-
-    /// <summary>The highest number of an origin that is here, or at least may be, also beyond a gap.</summary>
-    public long HighestOf(IncarnationId origin)
-    {
-        if (origin == context.Identity.Incarnation || Find(origin) is not { HoldsBeyond: true } progress)
-            return AppliedOf(origin);
-        return progress.Beyond.Count > 0 ? progress.Beyond[^1].Last : progress.Applied + 1;
-    }
 
     /// <summary>How many mutations beyond a recorded boundary are here. Entries without numbers count as one.</summary>
     public long CountBeyond(Boundary boundary)

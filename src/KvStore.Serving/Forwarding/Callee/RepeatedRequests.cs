@@ -1,6 +1,5 @@
 using KvStore.Commands.Execution;
 using KvStore.Core;
-using KvStore.Core.Binary;
 using KvStore.Core.Replication;
 using KvStore.Serving.Forwarding.Links;
 using KvStore.Serving.Sessions;
@@ -8,7 +7,7 @@ using KvStore.Serving.Sessions;
 namespace KvStore.Serving.Forwarding.Callee;
 
 /// <summary>Answers the requests at level leader that a former leader may have run, from its receipts.</summary>
-internal sealed class RepeatedRequests(Replica replica)
+internal sealed partial class RepeatedRequests(Replica replica)
 {
     // The repeats of a failover come within a moment, and share one reading of the backlog.
     private (IncarnationId Leader, long Last, Receipts Receipts)? _read;
@@ -32,14 +31,6 @@ internal sealed class RepeatedRequests(Replica replica)
 
     /// <summary>Frees the receipts.</summary>
     public void Tick() => _read = null;
-
-    private RunOutcome? NoteRerun(in Request request)
-    {
-        var receipt = new ByteWriter(Receipts.HeadBytes);
-        Receipts.Write(receipt, request, ReceiptFlags.None, []);
-        replica.Writes.Receipts.NoteRerun(receipt.Bytes);
-        return null;
-    }
 
     private Receipts ReceiptsOf(IncarnationId leader)
     {

@@ -1,13 +1,8 @@
-using KvStore.Serving.Forwarding.Links;
-
 namespace KvStore.Serving.Forwarding.Caller;
 
-/// <content>Takes requests away from a leader that does not answer, without ending the link.</content>
+/// <content>Notices a leader that does not answer, and gives up sessions without ending the link.</content>
 internal sealed partial class OutgoingLink
 {
-    // The writes whose sessions are closed, but which the callee may still run.
-    private readonly List<SessionHandle> _givenUp = [];
-
     /// <summary>Counts a tick for its requests to the leader, and returns whether one has waited for a whole.</summary>
     public bool AwaitsLeader()
     {
@@ -15,27 +10,6 @@ internal sealed partial class OutgoingLink
         foreach (var handle in _handles.Values)
             awaits |= handle is { Outcome: null, Target: Target.Leader, BlockedAs: 0 } && ++handle.Ticks > 1;
         return awaits;
-    }
-
-    /// <summary>Gives up the requests that can do without the leader. A write ends once it cannot run.</summary>
-    public void GiveUpOptional()
-    {
-        // A repeat names only the former leader, so no later one could tell that it has run here.
-        var optional = _handles.Values.Where(static h => h is { Outcome: null, IsOptional: true, Repeats: 0 });
-        foreach (var handle in optional.ToList())
-        {
-            Close(handle);
-            handle.Client.OnSessionLost(handle);
-            if (handle is { Unrepeatable: > 0, Replies.Count: 0 })
-            {
-                _givenUp.Add(handle);
-                link.SetBarrier();
-            }
-            else
-            {
-                Finish(handle, RunOutcome.Lost);
-            }
-        }
     }
 
     /// <summary>Takes no further requests. A write with a receipt will not fall back, since it may have run.</summary>
@@ -53,19 +27,5 @@ internal sealed partial class OutgoingLink
                 handle.MayRepeat.Clear();
             }
         }
-    }
-
-    /// <summary>Ends the writes that were given up, once the link has passed its barrier.</summary>
-    public void EndGivenUp()
-    {
-        if (_givenUp.Count > 0 && link.HasPassedBarrier)
-            LoseGivenUp();
-    }
-
-    private void LoseGivenUp()
-    {
-        foreach (var handle in _givenUp.Where(static handle => handle.Outcome is null))
-            Finish(handle, RunOutcome.Lost);
-        _givenUp.Clear();
     }
 }

@@ -16,7 +16,7 @@ using KvStore.Serving.Sessions;
 namespace KvStore.Serving.Forwarding.Caller;
 
 /// <summary>Writes requests in <see cref="RequestFormat"/>, one at a time.</summary>
-internal sealed class RequestWriter(
+internal sealed partial class RequestWriter(
     LinkTransport transport, LocalTracking reads, RouteFinder routes, TimeProvider time)
 {
     private readonly List<(CommandSpec Spec, RequestArguments Arguments)> _tracked = [];
@@ -86,17 +86,11 @@ internal sealed class RequestWriter(
     /// <summary>Adds a later transaction from MULTI to EXEC. The callee queues it, and answers each command.</summary>
     public void Add(CommandBatch batch, PipelinedTransaction transaction)
     {
-        var session = _handle.Client.Session;
-        var mayRepeat = transaction.LevelAt(session.Levels) == ConsistencyLevel.One
-            && transaction.LevelAt(routes.LevelsIn(_handle.Link.Group, session)) == ConsistencyLevel.Leader;
+        NoteRepeatable(transaction);
         for (var at = transaction.Multi; at <= transaction.Exec; at++, _commands++)
-        {
             Write(batch.SpecAt(at)!, batch.ArgumentsOf(in batch[at]));
-            if (_handle.Target == Target.Leader)
-                _handle.MayRepeat.Add(mayRepeat);
-        }
 
-        RaiseLevel(session.Levels.Strongest);
+        RaiseLevel(_handle.Client.Session.Levels.Strongest);
         if (transaction.MayWrite)
             _handle.Unrepeatable = _commands;
     }
@@ -120,9 +114,7 @@ internal sealed class RequestWriter(
 
         if (isFollowed)
             RequestFormat.WriteCommand(transport.Frame, Exec);
-        NoteRepeatable(exec, Exec);
-        if (_handle is { Target: Target.Leader, Unrepeatable: > 0 })
-            _handle.MayRepeat[0] = false;
+        NoteRepeatableTransaction(exec);
     }
 
     /// <summary>Writes a request without a connection or commands, for which the handle was asked.</summary>
@@ -267,13 +259,6 @@ internal sealed class RequestWriter(
         to.Block(name);
         to.Block(rules);
         transport.EndFrame(handle.Link.Link);
-    }
-
-    // Decided now, since the keys of a delete are gone once it has run.
-    private void NoteRepeatable(CommandSpec spec, RequestArguments arguments)
-    {
-        if (_handle.Target == Target.Leader)
-            _handle.MayRepeat.Add(routes.MayRepeat(_handle.Link.Group, spec, arguments, _handle.Client.Session));
     }
 
     // End and Repeat fill in all but the client.

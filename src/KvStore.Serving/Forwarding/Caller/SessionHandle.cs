@@ -30,7 +30,7 @@ internal enum Target : byte
 /// <summary>A connection's session on another node, as the caller sees it, with its one request.</summary>
 /// <param name="client">The connection.</param>
 /// <param name="target">Why the session is on that node.</param>
-internal sealed class SessionHandle(ClientRoutes client, Target target)
+internal sealed partial class SessionHandle(ClientRoutes client, Target target)
 {
     public ClientRoutes Client => client;
 
@@ -74,12 +74,6 @@ internal sealed class SessionHandle(ClientRoutes client, Target target)
 
     /// <summary>True if it has no command of the client, and fetches the leader's position.</summary>
     public bool IsBarrier { get; set; }
-
-    /// <summary>For each command of a request to a leader: whether it may run again, with or without one.</summary>
-    public List<bool> MayRepeat { get; } = [];
-
-    /// <summary>True if all its commands may.</summary>
-    public bool IsOptional => MayRepeat.Count > 0 && !MayRepeat.Contains(item: false);
 
     /// <summary>The ticks that its request has been in flight.</summary>
     public int Ticks { get; set; }
@@ -158,13 +152,4 @@ internal sealed class SessionHandle(ClientRoutes client, Target target)
 
     /// <summary>The commands that have their own reply. A failed request's last one is for all the rest.</summary>
     public int Answered => Outcome == RunOutcome.Failed ? Replies.Count - 1 : Replies.Count;
-
-    /// <summary>Whether a command of its ended request is admitted again, although it may have run.</summary>
-    /// <param name="command">Its place in the request.</param>
-    public bool IsRepeated(int command)
-    {
-        if (Outcome == RunOutcome.Ran || command >= MayRepeat.Count)
-            return false;
-        return command >= Answered && MayRepeat[command];
-    }
 }

@@ -37,7 +37,7 @@ namespace KvStore.Serving.Forwarding.Links;
 /// <param name="maxSegmentBytes">The size of a segment. Frames of any size are cut to fit.</param>
 /// <param name="nowMs">This node's monotonic clock.</param>
 /// <param name="send">Sends a message.</param>
-internal sealed class Link(LinkAddress address, int maxSegmentBytes, Func<long> nowMs, Action<LinkMessage> send)
+internal sealed partial class Link(LinkAddress address, int maxSegmentBytes, Func<long> nowMs, Action<LinkMessage> send)
 {
     /// <summary>The segments that may be unacknowledged, if they are full.</summary>
     private const int WindowSegments = 16;
@@ -59,7 +59,6 @@ internal sealed class Link(LinkAddress address, int maxSegmentBytes, Func<long> 
     private readonly List<ReadOnlyMemory<byte>> _pieces = [];
     private ByteWriter _open = new(InitialBytes);
     private long _acknowledged;
-    private long _barrier;
     private long _received;
     private long _bytesInFlight;
     private long _bytesToAcknowledge;
@@ -109,9 +108,6 @@ internal sealed class Link(LinkAddress address, int maxSegmentBytes, Func<long> 
     /// <summary>The other end has received the segments up to this one.</summary>
     public long Acknowledged => _acknowledged;
 
-    /// <summary>True if the callee runs nothing more before it has the frames up to the barrier.</summary>
-    public bool HasPassedBarrier => _acknowledged >= _barrier || Lease.HasRunOut;
-
     /// <summary>True if a <see cref="FrameKind.Position"/> must follow the frames of this round.</summary>
     public bool OwesPosition { get; set; }
 
@@ -123,9 +119,6 @@ internal sealed class Link(LinkAddress address, int maxSegmentBytes, Func<long> 
 
     /// <summary>Has the next <see cref="Flush"/> acknowledge what has arrived.</summary>
     public void AcknowledgeAtOnce() => _bytesToAcknowledge = maxSegmentBytes;
-
-    /// <summary>Renews the callee's lease no more until it has the frames that were written so far.</summary>
-    public void SetBarrier() => _barrier = NextSegment - (_open.Length > 0 ? 0 : 1);
 
     /// <summary>Queues a frame, or a part of one, for the next <see cref="Flush"/>.</summary>
     public void Write(ReadOnlySpan<byte> frame, bool isLast = true)

@@ -41,7 +41,7 @@ internal enum Destination : byte
 /// <param name="Destination">Where it runs.</param>
 /// <param name="Level">Its level in this node's group; null if it is not for this group alone.</param>
 [StructLayout(LayoutKind.Auto)]
-internal readonly record struct Route(Destination Destination, ConsistencyLevel? Level)
+internal readonly partial record struct Route(Destination Destination, ConsistencyLevel? Level)
 {
     public bool IsInGroup => Level is not null;
 
@@ -66,19 +66,6 @@ internal readonly record struct Route(Destination Destination, ConsistencyLevel?
         if (level != ConsistencyLevel.One)
             return level;
         return NeedsLeaderAtLevelOne(call) ? ConsistencyLevel.Leader : ConsistencyLevel.One;
-    }
-
-    /// <summary>Whether a call only prefers the leader, and so may run again if its outcome there is unknown.</summary>
-    public static bool MayRepeat<T>(T call)
-        where T : IRouteFacts
-    {
-        var kind = call.Kind;
-        if (call.Promised.Of(kind) != ConsistencyLevel.One || LevelsNow(call).Of(kind) != ConsistencyLevel.Leader)
-            return false;
-        // A second SWAPDB would undo the first.
-        if (call.Spec.Reach == Reach.Swap)
-            return false;
-        return call.IsOwnGroup ? !DeletesOrderedType(call) : !IsOrderedDelete(call);
     }
 
     private static Destination DestinationAt<T>(ConsistencyLevel level, T call)

@@ -12,7 +12,7 @@ using KvStore.Serving.Views;
 namespace KvStore.Serving.Pipeline.Routing;
 
 /// <summary>Reads the facts that <see cref="Route"/> asks for from this node. Used on the store's turn.</summary>
-internal sealed class RouteFinder(
+internal sealed partial class RouteFinder(
     CommandViews views,
     Placement placement,
     FollowerReads followerReads,
@@ -44,10 +44,6 @@ internal sealed class RouteFinder(
     public ConsistencyLevel LevelIn(
         string group, CommandSpec spec, RequestArguments arguments, ClientSession session) =>
         Route.LevelOf(new Facts(this, group, spec, arguments, session));
-
-    /// <inheritdoc cref="Route.MayRepeat"/>
-    public bool MayRepeat(string group, CommandSpec spec, RequestArguments arguments, ClientSession session) =>
-        !_replica.Leadership.UsesTerms && Route.MayRepeat(new Facts(this, group, spec, arguments, session));
 
     /// <summary>Whether a forwarded command must return to its caller, wherever its keys are.</summary>
     public bool MustHandBack(CommandSpec spec, ClientSession session, IRemoteSession remote)
