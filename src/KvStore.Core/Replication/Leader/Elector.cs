@@ -228,102 +228,6 @@ internal sealed partial class Elector
         }
     }
 
-    // Rules 1 and 2, for a replica that does not claim the role.
-    private void FindLeader()
-    {
-        var current = _peers.Find(View.Leader);
-        if (_candidates.MayFollow(current) && Candidates.Claims(current))
-            Follow(current);
-        else if (_candidates.BestClaimant() is { } claimant)
-            Follow(claimant);
-        else
-            ClaimOrAwait();
-    }
-
-    private void ClaimOrAwait()
-    {
-        var successor = NamedSuccessor();
-        var candidate = successor ?? _candidates.Oldest(IsEligible);
-        if (ShouldClaim(candidate, isNamed: successor is not null))
-            Claim();
-        else
-            Await(candidate);
-    }
-
-    // A leader that has stepped down names its successor. A replica that waits keeps to the one that it has named.
-    private IncarnationId? NamedSuccessor()
-    {
-        var formerLeader = Followed;
-        var view = _candidates.IsReached(formerLeader) ? formerLeader.Leader : View;
-        if (view.Awaits(Self))
-            return Self;
-        var peer = _peers.Find(view.Leader);
-        if (!_candidates.MayLead(peer))
-            return null;
-        // Two claimants may each step down for the other. Neither is then the other's successor.
-        return peer.Leader.Awaits(Self) ? null : peer.Replica;
-    }
-
-    private bool ShouldClaim(IncarnationId candidate, bool isNamed)
-    {
-        // It claims at most once in a tick, so that crossed statuses cannot keep each other going.
-        if (_claimedAtMs == RunningMs)
-            return false;
-        if (IsOverdue(candidate))
-            return true;
-        if (candidate != Self)
-            return false;
-        // Unless the leader has just named it, a claim could take followers from a successor that is out of reach.
-        if (isNamed && Role == Role.Following)
-            return true;
-        return !_candidates.Followable.Any(_candidates.ExpectsOtherLeader);
-    }
-
-    // The candidate may still hear a leader that this replica cannot. Its own wait ends first, or all would claim the
-    // role at once, and step down for each other.
-    private bool IsOverdue(IncarnationId candidate)
-    {
-        if (!IsAwaitingCandidate)
-            return false;
-        var patienceMs = candidate == Self ? _context.Times.GraceMs : _context.Times.TimeoutMs;
-        return RunningMs - _sinceMs >= patienceMs;
-    }
-
-    // Rules 3 to 5, for a replica that claims the role.
-    private void Lead()
-    {
-        if (Role == Role.Leading && _context.NeedsMajority)
-            CheckMajority();
-        if (_candidates.BestClaimant() is { } rival && _candidates.HasBetterClaim(rival))
-            Follow(rival);
-        else if (!IsEligible && _succession.FindReplacement() is { } successor)
-            Await(successor.Replica);
-        else if (Role == Role.TakingOver)
-            CatchUp();
-    }
-
-    private void CatchUp()
-    {
-        var waitedMs = RunningMs - _sinceMs;
-        List<Peer> live = [.. _candidates.Reached.Union(_handover.Resigned)];
-        var hasCaughtUp = _takeover.Advance(live, waitedMs, out var ahead);
-        var isDone = _handover.Advance(live, isWaitOver: hasCaughtUp) && hasCaughtUp;
-        // Far behind, it would lose increments by starting and block commands by waiting.
-        if (waitedMs >= _context.Times.PatienceMs && ahead.Find(_candidates.MayLead) is { } successor)
-            Await(successor.Replica);
-        else if (isDone || WantsTerm)
-            Activate(live);
-    }
-
-    // As with Raft's CheckQuorum. The others may have a new leader, so its reads would be stale.
-    private void CheckMajority()
-    {
-        if (!_peers.Health.IsMajorityPresent)
-            Claim();
-        else if (!HasTerm)
-            Report(View with { IsActive = false });
-    }
-
     private void Follow(Peer claimant)
     {
         LookTo(claimant.Replica, claimant.Leader.Claim);
@@ -339,16 +243,6 @@ internal sealed partial class Elector
         _context.EstablishedTerm = VersionStamp.None;
         _sinceMs = _claimedAtMs = RunningMs;
         Report(View with { Leader = Self, Claim = ++_claims, IsActive = false });
-    }
-
-    private void Activate(List<Peer> live)
-    {
-        if (_context.NeedsMajority && !WantsTerm && !_takeover.HasMajority)
-            return;
-        _handover.Conclude(live);
-        _readyClaim = View.Claim;
-        if (HasTerm && (_peers.Health.IsMajorityPresent || !_context.NeedsMajority))
-            Report(View with { IsActive = true });
     }
 
     private void LookTo(IncarnationId leader, long claim)

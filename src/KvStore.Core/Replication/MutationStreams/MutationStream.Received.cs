@@ -3,14 +3,10 @@ using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.MutationStreams;
 
-/// <content>What comes from other replicas: by its numbers, by a session, or out of the log.</content>
+/// <content>What comes from other replicas: by its numbers, or by a session.</content>
 internal sealed partial class MutationStream
 {
-    /// <summary>A replica that has loaded fetches this many of each origin, for the requests in flight.</summary>
-    private const int MutationsAfterLoad = 64;
-
     private readonly Reordering _delayed = new();
-    private IncarnationId _ownReceiptsOf;
 
     // What a loading replica has from its donor so far is as of this clock; anything older that matters comes with a
     // chunk.
@@ -128,49 +124,6 @@ internal sealed partial class MutationStream
         return true;
     }
 
-    /// <summary>Takes back mutations that an earlier process had applied.</summary>
-    public void Restore(Mutations message)
-    {
-        var progress = Origins.Of(message.Origin);
-        var records = RecordsOf(message);
-        ulong clock = 0;
-        var isWhole = true;
-        var failures = contents.Patches.Failures;
-        ReleaseBases(message, progress);
-        for (var i = 0; i < message.Count; i++)
-        {
-            var record = records.Read();
-            if (!contents.IsPossible(record.WrittenClock))
-            {
-                isWhole = false;
-                continue;
-            }
-            progress.NoteWrite(clock = record.WrittenClock);
-            contents.RenewalHistory.Note(record);
-            if (!contents.IsCollected(record))
-                contents.Apply(record, out _);
-        }
-        // What lies beyond too many gaps is in the keyspace, and asked for again.
-        if (!progress.CanAdd(message.First, message.Last) || contents.Patches.Failures > failures)
-        {
-            progress.SawUpTo(clock);
-            progress.Announce(message.Last);
-            return;
-        }
-        progress.Add(message.First, message.Last, clock);
-        contents.Renewals.OnApplied(message.Origin, progress.Applied);
-        // A peer would refuse what was left out.
-        if (!isWhole)
-            return;
-        if (NoteTerm(message, progress) is { } first)
-            Origins.Boundaries.Restore(first);
-        // A merge must reach the peers whole, and these records are in the reader's buffer.
-        if (context.Stage.HasUnmergedWrites)
-            _backlog.AddAnySize(message with { Records = message.Records.ToArray() });
-        else
-            _backlog.Add(message);
-    }
-
     /// <summary>A session is complete: this keyspace dominates what the donor held.</summary>
     public void Cover(VersionVector vector, IncarnationId donor)
     {
@@ -220,40 +173,6 @@ internal sealed partial class MutationStream
         {
             if (origin != context.Identity.Incarnation && mark.Number > 0)
                 Origins.Of(origin).Announce(Math.Min(mark.Number, before[origin].Number));
-        }
-    }
-
-    /// <summary>
-    /// Fetches the last mutations of this node's previous process, once. The requests that it left unanswered may come
-    /// back to this node, and a restart empties the backlog.
-    /// </summary>
-    public void RequestOwnReceipts(List<Peer> live)
-    {
-        if ((context.Term?.Leader ?? context.CopyPromise?.Origin) is not { } origin)
-            return;
-        if (origin == _ownReceiptsOf || !CopyWait.HasBoundaries)
-            return;
-        var last = origin == context.Identity.Incarnation ? 0 : Origins.AppliedOf(origin);
-        if (last == 0 || _backlog.HasEndingAt(origin, last))
-            return;
-        if (live.Find(peer => peer.Vector[origin].Number >= last) is not { } donor)
-            return;
-        _ownReceiptsOf = origin;
-        Receipts.Begin(origin, Math.Max(1, last - MutationsAfterLoad + 1), last, donor.Replica);
-    }
-
-    private void RequestReceipts(VersionVector vector, IncarnationId donor)
-    {
-        if (!context.Stage.IsServing && !CopyWait.HasBoundaries)
-            return;
-        foreach (var (origin, mark) in vector)
-        {
-            var hasReceipts = origin == peers.Registrations.CommitOrigin || (CopyWait.HasBoundaries && !mark.IsClosed);
-            var first = Origins.AppliedOf(origin) + 1;
-            if (!context.Stage.IsServing)
-                first = Math.Max(first, mark.Number - MutationsAfterLoad + 1);
-            if (hasReceipts && first <= mark.Number)
-                Receipts.Begin(origin, first, mark.Number, donor);
         }
     }
 
