@@ -264,6 +264,9 @@ step_lasting() {
   return $status
 }
 
+step majority 40m "only a majority acknowledges, through cuts, pauses and restarts; needs network namespaces"
+step_majority() { install_packages haproxy iptables python3-redis && precompile_node && tests/chaos/majority; }
+
 step losses 40m "repairs, returns and changes of size lose no data and no majority; needs network namespaces"
 step_losses() { precompile_node && tests/chaos/losses; }
 

@@ -38,6 +38,9 @@ step_lasting() {
     && tests/chaos/lasting first-seed two-clusters hung-sync long-quota large-write
 }
 
+step majority 20m "a pulled cable, a loss in one direction and paused machines lose no acknowledged write"
+step_majority() { precompile_node && tests/chaos/majority cut-leader deaf-leader frozen-follower frozen-leader; }
+
 reuse resize
 
 step moments 20m "ten past moments restore with the right total, on three nodes and during a rebalance"

@@ -121,6 +121,13 @@ def paused(cluster: Cluster, *hosts: int) -> Iterator[None]:
 
 
 @contextlib.contextmanager
+def frozen(cluster: Cluster, host: int) -> Iterator[None]:
+    """Pauses a node and loses its peers' packets, as on a paused virtual machine. So their TCP backs off."""
+    with paused(cluster, host), cut(cluster, cluster.others(host), [host], one_way=True):
+        yield
+
+
+@contextlib.contextmanager
 def repeated(action: Callable[[Event], None]) -> Iterator[None]:
     """Calls an action again and again in another thread. Its argument is set when the block ends."""
     over = Event()

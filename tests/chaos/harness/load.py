@@ -2,14 +2,16 @@
 
 import itertools
 import time
+from collections.abc import Sequence
 
-from .cluster import Cluster
+from .cluster import Cluster, names
 from .goals import PAUSE_GOAL_SECONDS, STUCK_SECONDS, short_pause
 from .verdicts import Verdict
 from .waiting import PATIENCE_SECONDS, holds_within, wait_until
 from .workloads import (
     DEFAULT_CLIENTS,
     LINEARIZABLE_CLIENTS,
+    Call,
     Client,
     Producer,
     Transactor,
@@ -23,16 +25,24 @@ LEVELS = {"linearizable": LINEARIZABLE_CLIENTS, "default": DEFAULT_CLIENTS}
 LEVELS["mixed"] = LINEARIZABLE_CLIENTS + DEFAULT_CLIENTS
 
 
+def time_of_day(moment: float) -> str:
+    """A monotonic time, as the logs would show it."""
+    return time.strftime("%T", time.localtime(time.time() - (time.monotonic() - moment)))
+
+
 class Load:
-    def __init__(self, cluster: Cluster) -> None:
-        self.cluster = cluster
+    def __init__(
+        self, cluster: Cluster, kinds: Sequence[type[Client]] = (), think_seconds: float = THINK_SECONDS
+    ) -> None:
+        """Without `kinds`, the cluster's level chooses them. Chosen kinds use the nodes' own level."""
+        self.cluster, self.think_seconds = cluster, think_seconds
         # The transactions of these two would span groups.
         omitted = (Transactor, Producer) if cluster.layout.groups > 1 else ()
-        self.kinds = [kind for kind in LEVELS[cluster.layout.level] if kind not in omitted]
+        self.kinds = kinds or [kind for kind in LEVELS[cluster.layout.level] if kind not in omitted]
         self.clients = [kind(host, node.connect) for kind in self.kinds for host, node in cluster.nodes.items()]
         for client in self.clients:
-            client.think_seconds = THINK_SECONDS
-            client.level = "linearizable" if type(client) in LINEARIZABLE_CLIENTS else None
+            client.think_seconds = think_seconds
+            client.level = "linearizable" if type(client) in LINEARIZABLE_CLIENTS and not kinds else None
 
     def start(self) -> None:
         for client in self.clients:
@@ -59,9 +69,9 @@ class Load:
             times = [since, *(call.end for call in calls if not call.error), now]
             start, end = max(itertools.pairwise(times), key=lambda gap: gap[1] - gap[0])
             errors = [call.error[:120] for call in calls if call.error and start <= call.end <= end]
-            began = time.strftime("%T", time.localtime(time.time() - (now - start)))
+            began = time_of_day(start)
             details = [f"{type(client).__name__} on n{client.node} from {began}", *["not over"] * (end == now)]
-            longest = max(longest, (end - start - THINK_SECONDS, ", ".join(details + errors[-1:])))
+            longest = max(longest, (end - start - self.think_seconds, ", ".join(details + errors[-1:])))
         return longest
 
     def silence(self, hosts: list[int]) -> float:
@@ -75,6 +85,14 @@ class Load:
         seconds, details = self.pause(hosts, since)
         holds, text = short_pause("pause", seconds, goal)
         return holds, text + f" ({details})" * (seconds > goal)
+
+    def calls(self, hosts: list[int], since: float) -> list[Call]:
+        return [call for client in self.clients if client.node in hosts for call in client.calls if call.end >= since]
+
+    def judge_errors(self, hosts: list[int], since: float) -> Verdict:
+        failed = sorted((call.end, call.error[:120]) for call in self.calls(hosts, since) if call.error)
+        first = "".join(f", the first at {time_of_day(end)}: {error}" for end, error in failed[:1])
+        return not failed, f"{len(failed)} errors at {names(hosts)}{first}"
 
     def healthy(self, kind: str, host: int, peer: int, since: float) -> list[int]:
         """The hosts that must serve during a random fault. Either end of a broken link may join the majority."""

@@ -29,25 +29,33 @@ def add_random_options(parser: ArgumentParser) -> None:
     parser.add_argument("--minutes", type=float, help="run random faults for this long")
 
 
+def begin_trial(cluster: Cluster, load: Load) -> None:
+    cluster.start(*cluster.hosts)
+    cluster.await_whole()
+    cluster.make_leader(1)
+    if cluster.layout.groups > 1:
+        error = cluster.nodes[1].move_slots()
+        require(not error, f"the rebalance has failed: {error}")
+    load.start()
+
+
+def end_trial(cluster: Cluster, load: Load) -> Iterator[Verdict]:
+    if died := cluster.died():
+        yield False, f"died: {names(died)}"
+    # The data can be judged only on a cluster that serves.
+    if not load.progresses(cluster.running(), PAUSE_GOAL_SECONDS):
+        cluster.start(*cluster.others(*cluster.running()))
+        load.await_progress()
+    violations = [f"UNSAFE: {text}" for is_safe, text in load.judge_safety() if not is_safe]
+    calls = sum(len(client.results) for client in load.clients)
+    yield not violations, "; ".join(violations) or f"{calls} calls safe"
+
+
 def execute(layout: Layout, work: pathlib.Path, steps: Callable[..., Iterable[Verdict]]) -> Iterator[Verdict]:
     with Cluster(layout, work) as cluster, contextlib.closing(Load(cluster)) as load:
-        cluster.start(*cluster.hosts)
-        cluster.await_whole()
-        cluster.make_leader(1)
-        if layout.groups > 1:
-            error = cluster.nodes[1].move_slots()
-            require(not error, f"the rebalance has failed: {error}")
-        load.start()
+        begin_trial(cluster, load)
         yield from steps(cluster, load)
-        if died := cluster.died():
-            yield False, f"died: {names(died)}"
-        # The data can be judged only on a cluster that serves.
-        if not load.progresses(cluster.running(), PAUSE_GOAL_SECONDS):
-            cluster.start(*cluster.others(*cluster.running()))
-            load.await_progress()
-        violations = [f"UNSAFE: {text}" for is_safe, text in load.judge_safety() if not is_safe]
-        calls = sum(len(client.results) for client in load.clients)
-        yield not violations, "; ".join(violations) or f"{calls} calls safe"
+        yield from end_trial(cluster, load)
 
 
 def run_trial(

@@ -1,6 +1,8 @@
 """Clients, and the checks of what they saw. None of them repeats a command."""
 
+import collections
 import itertools
+import random
 import threading
 import time
 from collections.abc import Callable, Iterable
@@ -15,7 +17,8 @@ from .waiting import PATIENCE_SECONDS, holds_within
 THINK_SECONDS = 0.002
 LEASE_MS = 1000
 HOLD_SECONDS = 0.005
-NOT_APPLIED = ("NOQUORUM", "NOLEADER", "LOADING")
+ACCOUNTS = [f"account:{number}" for number in range(200)]
+NOT_APPLIED = ("NOQUORUM", "NOLEADER", "LOADING", "READONLY")
 
 
 class Call(NamedTuple):
@@ -101,6 +104,28 @@ class Transactor(Client):
         total = int(connection.ask("GET total"))
         text = f"{total} transactions in the shared key, {owned} in the clients' own; {wrong} lost or repeated"
         return wrong == 0 and total == owned, text
+
+
+class Transferrer(Client):
+    """Moves 1 between two accounts, and records that in a ledger in the same transaction."""
+
+    def step(self, connection: Connection) -> str:
+        payer, payee = random.sample(ACCOUNTS, 2)
+        entry = f"{self.node}-{len(self.calls)},{payer},{payee}"
+        connection.ask("MULTI", f"DECR {payer}", f"INCR {payee}", f"RPUSH ledger {entry}", "EXEC")
+        return entry
+
+    @staticmethod
+    def check(clients: list[Client], connection: Connection) -> Verdict:
+        ledger, expected = connection.ask("LRANGE ledger 0 -1"), collections.Counter()
+        for _, payer, payee in (entry.split(",") for entry in ledger):
+            expected.update({payer: -1, payee: 1})
+        balances = zip(ACCOUNTS, connection.ask(["MGET", *ACCOUNTS]), strict=True)
+        torn = sum(int(balance or 0) != expected[account] for account, balance in balances)
+        acknowledged = {entry for client in clients for entry in client.results}
+        lost, repeated = len(acknowledged - set(ledger)), len(ledger) - len(set(ledger))
+        text = f"{len(acknowledged)} transfers acknowledged, {lost} lost, {repeated} run twice"
+        return lost == repeated == torn == 0, f"{text}, {torn} accounts differ from the ledger"
 
 
 class Locker(Client):

@@ -14,6 +14,7 @@ from collections.abc import Iterator
 from harness import faults
 from harness.cluster import QUICK_DOWNING, Cluster, Layout
 from harness.connection import GATEWAY_PORT, Connection
+from harness.counters import PROGRAMS, ROUTES, Counter, await_progress, counting, haproxy, shipped_balancer
 from harness.goals import measured
 from harness.network import Network
 from harness.sentinels import HOSTS, PRIMARY, SENTINEL_PORT, RedisWithSentinels, redis_version
@@ -21,7 +22,6 @@ from harness.subject import Scenarios, Subject, add_list
 from harness.verdicts import Report, Verdict, say, together
 from harness.waiting import holds_within, wait_until
 
-from .counters import PROGRAMS, ROUTES, Counter, await_progress, counting, haproxy, shipped_balancer
 from .tools import check_balancer, check_exporter, check_locks
 
 SETTINGS = (f"kv.gateway.sentinel-offset={SENTINEL_PORT - GATEWAY_PORT}", QUICK_DOWNING)

@@ -7,11 +7,10 @@ from collections.abc import Iterator
 from harness import faults
 from harness.cluster import Cluster
 from harness.connection import GATEWAY_PORT, Connection, parse_info
+from harness.counters import BALANCER_PORT, haproxy
 from harness.network import Network
 from harness.verdicts import Verdict
 from harness.waiting import PATIENCE_SECONDS, holds_within, wait_until
-
-from .counters import BALANCER_PORT, haproxy
 
 EXPORTER = "127.0.0.1:9121"
 # The check that guides to Redis behind HAProxy recommend.

@@ -15,11 +15,11 @@ import subprocess
 import time
 from collections.abc import Iterable, Iterator
 
-from harness.build import ROOT, output_of
-from harness.connection import GATEWAY_PORT
-from harness.network import Network
-from harness.sentinels import HOSTS, SENTINEL_PORT
-from harness.waiting import wait_until
+from .build import ROOT, output_of
+from .connection import GATEWAY_PORT
+from .network import Network
+from .sentinels import HOSTS, SENTINEL_PORT
+from .waiting import wait_until
 
 FOLDER = ROOT / "tests/clients/counters"
 PROGRAMS = {
