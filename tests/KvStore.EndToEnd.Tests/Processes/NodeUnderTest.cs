@@ -186,7 +186,7 @@ internal sealed class NodeUnderTest : ProductProcess
     public Task WaitUntilWritableAsync() => Eventually.AreTrueAsync(
         async () => await AskAsync("DEL nothing") == "0", () => $"{Name} takes no writes:\n{Output}");
 
-    /// <summary>Waits until it knows that it has no majority. Its writes at level one then wait for none.</summary>
+    /// <summary>Waits until it knows that it has no majority.</summary>
     public Task WaitUntilRefusingAsync() => Eventually.AreTrueAsync(
         async () => (await AskAsync("GET nothing")).StartsWith("ERR READONLY", StringComparison.Ordinal),
         () => $"{Name} does not refuse commands:\n{Output}");

@@ -1,4 +1,4 @@
-// ioredis or node-redis increments a key until it is stopped. tests/chaos/subjects/signals/counters.py has the rules.
+// ioredis or node-redis increments a key until it is stopped. tests/chaos/harness/counters.py has the rules.
 import { createRequire } from "node:module";
 import { setTimeout } from "node:timers/promises";
 

@@ -1,5 +1,5 @@
 <?php
-// Predis increments a key until it is stopped. tests/chaos/subjects/signals/counters.py has the rules.
+// Predis increments a key until it is stopped. tests/chaos/harness/counters.py has the rules.
 
 require 'Predis/Autoloader.php';
 Predis\Autoloader::register();

@@ -1,4 +1,4 @@
-"""redis-py increments a key until it is stopped. tests/chaos/subjects/signals/counters.py has the rules."""
+"""redis-py increments a key until it is stopped. tests/chaos/harness/counters.py has the rules."""
 
 import sys
 import time

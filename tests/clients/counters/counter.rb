@@ -1,4 +1,4 @@
-# Sidekiq enqueues and increments a key until it is stopped. tests/chaos/subjects/signals/counters.py has the rules.
+# Sidekiq enqueues and increments a key until it is stopped. tests/chaos/harness/counters.py has the rules.
 require "sidekiq"
 
 $stdout.sync = true

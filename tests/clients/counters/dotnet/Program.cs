@@ -1,4 +1,4 @@
-// StackExchange.Redis increments a key until it is stopped. tests/chaos/subjects/signals/counters.py has the rules.
+// StackExchange.Redis increments a key until it is stopped. tests/chaos/harness/counters.py has the rules.
 using StackExchange.Redis;
 
 var (route, key) = (args[0], args[1]);
