@@ -12,6 +12,9 @@ internal static class Errors
 
     public const string Loading = "LOADING KvStore is loading the dataset in memory";
 
+    public const string AwaitsNodes =
+        "LOADING this node waits for other nodes. Use another node, or start the missing ones; kv doctor says more";
+
     public const string LoadStopped =
         "LOADING this node has stopped loading, because the data does not fit its memory or disk: use another node";
 

@@ -76,7 +76,7 @@ internal static class PipelineErrors
 
     private static bool IsUnsafe(string error, CommandBatch batch, ref readonly CommandContext context)
     {
-        if (error is not (Errors.Loading or Errors.LoadStopped or Errors.Stopping))
+        if (error is not (Errors.Loading or Errors.AwaitsNodes or Errors.LoadStopped or Errors.Stopping))
             return Errors.IsOfGroups(error) && MayBeFollowed(batch, in context);
         // Other clients need LOADING to fail over. The dispatcher refuses the rest of the batch, but for commands that
         // it has already sent to other nodes.

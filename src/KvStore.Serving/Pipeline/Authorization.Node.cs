@@ -23,7 +23,10 @@ internal sealed partial class Authorization
             return new(Errors.Stopping, server.WriteRefusal);
         if (!server.Loading)
             return new(null, server.WriteRefusal);
-        return new(_replica.Status.Shortage is null ? Errors.Loading : Errors.LoadStopped, server.WriteRefusal);
+        if (_replica.Status.Shortage is not null)
+            return new(Errors.LoadStopped, server.WriteRefusal);
+        var isWaiting = _replica.Administration.AwaitedMajority is not null;
+        return new(isWaiting ? Errors.AwaitsNodes : Errors.Loading, server.WriteRefusal);
     }
 
     /// <summary>Why this node runs no write now, whatever its size; null if it may.</summary>

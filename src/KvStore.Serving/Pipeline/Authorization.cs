@@ -34,7 +34,7 @@ internal sealed partial class Authorization(
             && Denial(spec, context.Arguments, session, CommandOrigin.Connection) is { } denial)
             return Reject(denial, role);
         if (state.Closed is not null && MustWaitForUsers(spec, context.Arguments, session))
-            return Verdict.Refuse(state.Closed is Errors.LoadStopped ? Errors.LoadStopped : Errors.Loading);
+            return Verdict.Refuse(state.Closed is Errors.Stopping ? Errors.Loading : state.Closed);
         if (checks.Has(Checks.Listener) && RefusalForListener(in context) is { } barred)
             return Reject(barred, TransactionRole.Queued);
         if (checks.Has(Checks.Transaction) && spec.Role == TransactionRole.Queued)

@@ -39,7 +39,7 @@ internal readonly record struct Verdict(
     public bool Proceeds => Kind is VerdictKind.Run or VerdictKind.Forward;
 
     /// <summary>True for a refusal because this node is loading or stopping.</summary>
-    public bool IsNodeClosed => Error is Errors.Loading or Errors.LoadStopped or Errors.Stopping;
+    public bool IsNodeClosed => Error is Errors.Loading or Errors.AwaitsNodes or Errors.LoadStopped or Errors.Stopping;
 
     public static Verdict Run => default;
 

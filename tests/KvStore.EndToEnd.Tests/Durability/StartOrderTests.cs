@@ -109,7 +109,7 @@ public sealed class StartOrderTests : IAsyncLifetime
             async () => await node.InfoAsync() is var info
                 && (info["waiting_for_majority"] == "1" || info["loading"] == "0"),
             () => $"{node.Name} neither waits nor serves:\n{node.Output}");
-        (await node.AskAsync("INCR tickets")).ShouldContain("LOADING");
+        (await node.AskAsync("INCR tickets")).ShouldContain("LOADING this node waits for other nodes");
         var doctor = await node.TalkAsync("INFO doctor\n");
         doctor.ShouldContain(cause);
         doctor.ShouldContain(remedy);
