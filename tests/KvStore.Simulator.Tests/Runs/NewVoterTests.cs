@@ -13,6 +13,7 @@ public sealed class NewVoterTests
     {
         using var stage = new MajorityStage(nodes: 2);
         var added = Add(stage);
+        stage.Cluster.Network.DelayAt[stage.Followers[0].Name] = TimeSpan.FromMilliseconds(100);
 
         stage.Nodes.RunUntil(() => added.Process!.Replica is { Ready: true, Quorum.AwaitsVote: false });
         stage.Cluster.Kill(losesLeader ? stage.Leader : stage.Followers[0]);
