@@ -18,7 +18,7 @@ internal sealed class VoterRoll(ReplicaContext context, Registrations registrati
     /// <summary>True while this learner only waits for the voters to know it, and will then take a vote.</summary>
     public bool IsJoining =>
         context.Settings.TakesVote && Registry.Find(context.Identity.ReplicaId) is { VoteChanges: 0 }
-        && !Registry.ReservedVotes.Any() && Registry.Current.Where(static e => e.VoteChanges > 0).All(IsReachable);
+        && !Registry.ReservedVotes.Any() && Registry.Current.Where(static e => e.VoteChanges > 0).All(MayBeThere);
 
     /// <summary>Whether this replica, which has loaded, may become an additional voter.</summary>
     public bool MayTake()
@@ -140,7 +140,8 @@ internal sealed class VoterRoll(ReplicaContext context, Registrations registrati
 
     private bool HasPredecessor(RegisteredReplica self) => Registry.Current.Any(e => e.Votes && e.Name == self.Name);
 
-    private bool IsReachable(RegisteredReplica entry) => peers.Find(entry.Incarnation) is { IsReachable: true };
+    // A new node may not have heard it yet.
+    private bool MayBeThere(RegisteredReplica entry) => peers.AwayMs(entry) < context.Times.TimeoutMs;
 
     private bool CanTakePart(RegisteredReplica entry) =>
         peers.Find(entry.Incarnation) is { Ready: true, IsReachable: true, IsHeard: true }

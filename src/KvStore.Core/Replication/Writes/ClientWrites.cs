@@ -56,8 +56,13 @@ public sealed partial class ClientWrites
     /// <summary>False while writes should wait for the clock reservation to reach the disk.</summary>
     public bool MayStamp => _context.Reservation.MayStamp;
 
-    /// <summary>While true, the writes are <see cref="LocalWrites"/>.</summary>
-    public bool AreLocal { get; set; }
+    /// <summary>While true, writes are <see cref="LocalWrites"/>, unless a leader waits for copies of all.</summary>
+    public bool AreLocal
+    {
+        get;
+        set => field = value
+            && (_stream.CopyWait.Mode != CopyMode.On || _context.Term?.Leader != _context.Identity.Incarnation);
+    }
 
     /// <summary>The clock of the last write that a boundary could drop.</summary>
     public ulong LastOrderedClock => _context.Reservation.LastOrdered;
