@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from harness import faults
 from harness.cluster import Cluster
-from harness.connection import GATEWAY_PORT, Connection, parse_info
+from harness.connection import GATEWAY_PORT, Connection, ErrorReply, parse_info
 from harness.counters import BALANCER_PORT, haproxy
 from harness.network import Network
 from harness.verdicts import Verdict
@@ -45,7 +45,11 @@ def check_locks(cluster: Cluster) -> Iterator[Verdict]:
         yield taken == 100, f"{taken} of 100 locks confirmed by a replica"
         with faults.cut(cluster, [1], cluster.others(1)):
             wait_until("n1 has given up its peers", lambda: cluster.info(1)["kvstore_members_reachable"] == "1")
-            holders = int(takes_lock(connection, "shared"))
+            try:
+                holders, refusal = int(takes_lock(connection, "shared")), "no error"
+            except ErrorReply as error:
+                holders, refusal = 0, str(error).partition(":")[0]
+            yield refusal == "READONLY no majority", f"the cut-off leader answers {refusal}"
             cluster.kill(1)
     leader = wait_until("another node leads", lambda: cluster.leader(2) != 1 and cluster.leader(2))
     with cluster.nodes[leader].connect() as connection:
