@@ -1,8 +1,8 @@
 using KvStore.Core;
-using KvStore.Core.Replication.Consensus;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.MutationStreams;
+using KvStore.Core.Versioning;
 using KvStore.Simulator.Cluster;
 
 namespace KvStore.Simulator.Ledgers;

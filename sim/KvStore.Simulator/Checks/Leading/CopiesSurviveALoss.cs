@@ -1,9 +1,9 @@
 using KvStore.Core;
 using KvStore.Core.Replication;
-using KvStore.Core.Replication.Consensus;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.MutationStreams;
+using KvStore.Core.Versioning;
 using KvStore.Simulator.Clients;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Ledgers;

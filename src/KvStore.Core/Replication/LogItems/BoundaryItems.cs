@@ -1,4 +1,5 @@
 using KvStore.Core.Binary;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.LogItems;
 

@@ -19,7 +19,7 @@ namespace KvStore.Core.Replication.Returning;
 /// </summary>
 internal sealed class Cutoffs
 {
-    /// <summary>In place of a number: a boundary has ended the stream, so only <see cref="LocalWrites"/> count.</summary>
+    /// <summary>In place of a number: the stream has a boundary, so only <see cref="LocalWrites"/> count.</summary>
     private const long EndedStream = long.MaxValue;
 
     private readonly Dictionary<IncarnationId, (OriginMark Seen, OriginMark Own, bool IsExact)> _origins = [];

@@ -1,4 +1,4 @@
-namespace KvStore.Core.Replication.Consensus;
+namespace KvStore.Core.Versioning;
 
 /// <summary>
 /// A leader answers a write at level one at once, so no boundary may drop it. Such a write has an odd clock, and every
