@@ -46,7 +46,7 @@ internal sealed record Partition(Fill Fill, bool IsBrief) : Operation
         trial.Data.FollowEvictions(duringWrites: false);
         var before = Forgotten();
         deployment.Site.SetCutOff(node, isCutOff: true);
-        // Until then, a leader's writes would wait for a majority, also at level one.
+        // Until then, a leader's writes would wait for a majority under wait-for-copy = on.
         deployment.Site.Await(() => HasNoticed() ? null : "the node does not notice that it has no majority");
         trial.Replies.IsLocal = true;
         Fill.Send(trial);

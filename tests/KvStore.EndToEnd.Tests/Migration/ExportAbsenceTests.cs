@@ -83,10 +83,6 @@ public sealed class ExportAbsenceTests : IAsyncLifetime
         using var cutOff = await KvConnection.OpenAsync(new("127.0.0.1", Cluster[2].Port));
         await cutOff.SayAsync("CONSISTENCY one");
         Cluster.Isolate(Cluster[2]);
-        // A leader's write would wait for a majority until then.
-        await Eventually.AreTrueAsync(
-            async () => $"{await cutOff.SayAsync("INFO doctor")}".Contains("reaches 1 of", StringComparison.Ordinal),
-            () => "n3 does not notice that it is cut off");
         await cutOff.SayAsync("SET lonely 1");
         await Cluster.WaitUntilReadyAsync();
     }

@@ -85,7 +85,9 @@ public sealed class WatchTests
     {
         await using var cluster = await KvTestCluster.StartAsync(nodes: 3);
         using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        var (alone, other) = (cluster[2], cluster[0]);
+        // A leader that is cut off takes a new incarnation, and first answers with a new cursor.
+        var other = await cluster.GetLeaderAsync();
+        var alone = cluster.Nodes.Last(node => node != other);
         await using var kv = new KvClient($"{alone.ConnectionString},{other.ConnectionString},prefersLeader=false");
         await using var watch = kv.WatchAsync("a:", cancellation: patience.Token)
             .Where(static change => change.Kind is KvChangeKind.Listed or KvChangeKind.Changed)
