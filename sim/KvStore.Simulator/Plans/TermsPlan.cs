@@ -9,7 +9,8 @@ internal static class TermsPlan
         // A founder that is ready alone refuses commands, which a calm run must not see.
         var waits = plan.Replica.WaitsForMajority || plan.IsCalm;
         var replica = plan.Replica with { LeastVoters = plan.GroupSize, WaitsForMajority = waits };
-        plan = plan with { HasTerms = true, Replica = replica };
+        // A pair needs both votes.
+        plan = plan with { HasTerms = true, Replica = replica, NonVoter = plan.GroupSize > 2 ? plan.NonVoter : null };
         if (!plan.AcknowledgesByMajority || plan.IsCalm || plan.HasOnlySingleLosses)
             return plan;
         var changes = LeaderPlan.HasFailoversOnly(plan) ? [] : ConsensusPlan.ChangesOfVoters(plan);
