@@ -18,7 +18,11 @@ namespace KvStore.Core.Replication.MutationStreams;
 /// <param name="Number">Its last mutation that this replica takes.</param>
 /// <param name="IsEnd">True if a proposed record ends the stream there, so that nobody waits for the rest.</param>
 [StructLayout(LayoutKind.Auto)]
-internal readonly record struct ExpectedLimit(IncarnationId Origin, long Number, bool IsEnd);
+internal readonly record struct ExpectedLimit(IncarnationId Origin, long Number, bool IsEnd)
+{
+    /// <summary>True if sync sessions must keep to it too.</summary>
+    public bool BindsSessions { get; init; }
+}
 
 /// <summary>The last boundary of each lost leader.</summary>
 internal sealed partial class Boundaries(ReplicaContext context, Dictionary<IncarnationId, OriginProgress> progress)
@@ -57,7 +61,8 @@ internal sealed partial class Boundaries(ReplicaContext context, Dictionary<Inca
 
     /// <summary>Whether a replica with this vector has writes that this one must not take.</summary>
     public bool AreCrossedBy(VersionVector vector) =>
-        Decided.Concat(All).Any(b => vector[b.Origin].Number > LimitOf(b.Origin));
+        Decided.Concat(All).Any(b => vector[b.Origin].Number > LimitOf(b.Origin))
+        || (_expected is { BindsSessions: true } limit && vector[limit.Origin].Number > limit.Number);
 
     /// <summary>Takes and logs a committed record, unless a later one is known.</summary>
     public void Adopt(TermRecord record)

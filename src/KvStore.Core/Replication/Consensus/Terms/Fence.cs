@@ -21,15 +21,17 @@ internal sealed class Fence(ReplicaContext context, Origins origins, Tail tail, 
         var proposal = known.Concat(promises?.Select(static promise => promise.Tail) ?? [])
             .Where(one => one?.Entry.First > record.Number).MaxBy(static one => (one!.Entry.First, one.Term));
         if (proposal is not null && TermRecord.Of(proposal.Entry) is { } proposed)
-            Expect(proposed.NewBoundary);
+            Expect(proposed.NewBoundary, isIdle: waiting is null && promises is null && context.Stage.IsServing);
         else if (leadership.IsClaiming || newest.Incarnation == record.Leader || !context.Stage.IsServing)
             origins.Boundaries.Expect(limit: null);
         else
             Hold(record.Leader, waiting);
     }
 
-    private void Expect(Boundary? boundary) =>
-        origins.Boundaries.Expect(boundary is null ? null : new(boundary.Origin, boundary.End.Number, IsEnd: true));
+    // Any later claimant may commit a stored record, and then needs a replica within its boundary to repair the others.
+    // A session may cross that boundary only if this replica cannot vote or serve without it.
+    private void Expect(Boundary? boundary, bool isIdle) => origins.Boundaries.Expect(
+        boundary is null ? null : new(boundary.Origin, boundary.End.Number, IsEnd: true) { BindsSessions = isIdle });
 
     // It takes only what the claimant has.
     private void Hold(IncarnationId leader, Accept? waiting)
