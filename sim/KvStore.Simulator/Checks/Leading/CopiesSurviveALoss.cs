@@ -54,9 +54,11 @@ internal sealed class CopiesSurviveALoss(RunView view) : Invariant(view)
             return;
         // A plain write that ran again is in two mutations, of which either may be lost.
         var mayRepeat = View.Plan is { HidesLosses: false, HasTerms: false, Workload.RepeatsPlainWrites: true };
-        // Under auto, a read at level one waits for nothing. Nor does any read at a node that refuses writes.
-        var mayReadDirty = !View.Plan.CopiesAllCommands
-            || View.Cluster.Machines[operation.Machine].Process?.Replica?.CopyWait.State == CopyState.Refusing;
+        // Under auto, a read at level one waits for nothing. Nor does it without a majority, and nor does any read at a
+        // node that refuses writes.
+        var replica = View.Cluster.Machines[operation.Machine].Process?.Replica;
+        var mayReadDirty = !View.Plan.CopiesAllCommands || replica?.CopyWait.State == CopyState.Refusing
+            || (View.Plan.Workload.HasLevelOneCommands && replica?.Quorum.MissingMajority is not null);
         var values = mayRepeat ? [] : Writes.Done(operation).Concat(mayReadDirty ? [] : Reads.Of(operation));
         foreach (var (_, value) in values)
         {
