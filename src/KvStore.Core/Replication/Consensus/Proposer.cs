@@ -200,7 +200,8 @@ internal sealed partial class Proposer(
         context.Clock.Observe(tail.CommittedClock);
         var round = recovered is null ? null : NextRound(recovered);
         term.EndPreparing(round, Majority);
-        term.Reached = reached.Select(static promise => promise.Position).Aggregate(VersionVector.Max);
+        term.Reached = stream.Origins.Boundaries.Limit(
+            reached.Select(static promise => promise.Position).Aggregate(VersionVector.Max));
         if (round is not null)
             Send(term, round);
         return true;

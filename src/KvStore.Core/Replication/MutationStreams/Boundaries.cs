@@ -59,6 +59,10 @@ internal sealed partial class Boundaries(ReplicaContext context, Dictionary<Inca
         return _expected is { IsEnd: true } limit && limit.Origin == origin ? limit.Number : long.MaxValue;
     }
 
+    /// <summary>A position without the mutations after each <see cref="EndOf"/>. None was acknowledged.</summary>
+    public VersionVector Limit(VersionVector position) => new(position.Select(mark =>
+        KeyValuePair.Create(mark.Key, mark.Value with { Number = Math.Min(mark.Value.Number, EndOf(mark.Key)) })));
+
     /// <summary>Whether a replica with this vector has writes that this one must not take.</summary>
     public bool AreCrossedBy(VersionVector vector) =>
         Decided.Concat(All).Any(b => vector[b.Origin].Number > LimitOf(b.Origin))
