@@ -196,6 +196,15 @@ internal sealed partial class SyncReceiver(
     /// <summary>What it was to bring is no longer what this replica needs.</summary>
     public void Abandon() => _session = null;
 
+    // A damaged folder may have a later record than the donor, which takes none from a replica without data. Any other
+    // empty replica may have the record of a fork.
+    private TermRecord? RecordExpectedOf(IncarnationId donor)
+    {
+        var theirs = peers.Find(donor)?.Status?.Term;
+        var isRepairing = context.Stage is { IsComplete: false, Salvage: not null };
+        return isRepairing && theirs?.Number < context.Term?.Number ? theirs : context.Term;
+    }
+
     // Each loss costs a timeout, so a loading replica first tries every other donor once.
     private bool MayChange(Peer donor) => !context.Stage.IsServing && peers.Serving().Any(
         other => other != donor && other is { Sync.Failures: 0, Health: { IsHeard: true, IsStuck: false } }
@@ -270,7 +279,7 @@ internal sealed partial class SyncReceiver(
     private bool MayMerge(
         SyncSession session, ulong registry, VersionVector theirs, VersionVector collected, ulong collectedClock)
     {
-        if (registry != context.WithTerm(peers.Registry.Hash))
+        if (registry != ReplicaContext.WithTerm(peers.Registry.Hash, RecordExpectedOf(session.Donor)))
             return false;
         // The donor is about to drop those writes or to lift their boundary, or to catch up.
         if (stream.Origins.Boundaries.AreCrossedBy(theirs) || truncation.IsBehind(theirs, collected))

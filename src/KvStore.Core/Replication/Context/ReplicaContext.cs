@@ -181,8 +181,10 @@ internal sealed class ReplicaContext
     /// Stands for a registry in the answers of a sync session. A session brings commits without their records, so both
     /// sides must know the same last one.
     /// </summary>
-    public ulong WithTerm(ulong registry) =>
-        Term is { } record ? ByteHash.Mix(registry, (ulong)record.Number) : registry;
+    public ulong WithTerm(ulong registry) => WithTerm(registry, Term);
+
+    public static ulong WithTerm(ulong registry, TermRecord? record) =>
+        record is null ? registry : ByteHash.Mix(registry, (ulong)record.Number);
 
     public void Advance(long wallMs, long monotonicMs)
     {
