@@ -104,6 +104,16 @@ public sealed unsafe partial class Keyspace
     /// <inheritdoc cref="KeyMembers.SuccessorDueAtMs"/>
     internal long SuccessorDueAtMs(ReadOnlySpan<byte> key, long nowMs) => MembersOf(key).SuccessorDueAtMs(nowMs);
 
+    /// <summary>When that successor expires, 0 for never; null if the key has none.</summary>
+    internal long? DeadlineOfSuccessor(ReadOnlySpan<byte> key, long nowMs)
+    {
+        var members = MembersOf(key);
+        long? deadlineMs = null;
+        while ((nowMs = members.SuccessorDueAtMs(nowMs)) > 0)
+            deadlineMs = members.ExpiresAtMs(members.VisibleAt(nowMs));
+        return deadlineMs;
+    }
+
     /// <summary>
     /// The latest version that conflicts with an entry of this storage key: its own entry or tombstone, the flush
     /// version, for a member the entry of its key, and for a key the members that a write to it would remove.

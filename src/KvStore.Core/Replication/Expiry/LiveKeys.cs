@@ -168,6 +168,9 @@ public sealed class LiveKeys
     /// <inheritdoc cref="Keyspace.SuccessorDueAtMs"/>
     internal long SuccessorDueAtMs(ReadOnlySpan<byte> key) => _keyspace.SuccessorDueAtMs(key, _context.NowMs);
 
+    /// <inheritdoc cref="Keyspace.DeadlineOfSuccessor"/>
+    public long? DeadlineOfSuccessor(ReadOnlySpan<byte> key) => _keyspace.DeadlineOfSuccessor(key, _context.NowMs);
+
     /// <summary>As <see cref="Keyspace.TryMeasure"/>.</summary>
     public bool TryMeasure(ReadOnlySpan<byte> key, out KeyUsage usage)
     {

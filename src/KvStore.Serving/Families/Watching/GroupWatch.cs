@@ -159,6 +159,8 @@ internal sealed class GroupWatch(WatchRequest request, Replica replica, IWatchLo
         if (groups.IsRouting && !groups.Served.Contains(groups.Map.Pins.PlaceOf(name)))
             return new(KeyState.Elsewhere, key, 0, 0);
         var exists = keyspace.TryGetExpiry(key, out var expiresAtMs);
+        // This clock is behind the writer's. The new collection appears at the old deadline, without another event.
+        expiresAtMs = replica.Data.Live.DeadlineOfSuccessor(name) ?? expiresAtMs;
         var version = replica.Data.NewestVersion(name);
         return exists
             ? new(KeyState.Changed, key, version.Clock, expiresAtMs)
