@@ -1,5 +1,6 @@
 using KvStore.Core;
 using KvStore.Core.Replication;
+using KvStore.Node.Disk;
 using KvStore.Simulator.Cluster;
 
 namespace KvStore.Simulator.Checks;
@@ -18,6 +19,7 @@ internal sealed class MajorityWatch(RunView view)
 {
     private readonly Dictionary<Machine, ReplicaId> _data = [];
     private readonly HashSet<Machine> _gaveWay = [];
+    private readonly Dictionary<Machine, long> _powerCuts = [];
     private HashSet<ReplicaId> _voters = [];
 
     // An operator may take the vote from some, and then fewer have what was answered.
@@ -45,6 +47,7 @@ internal sealed class MajorityWatch(RunView view)
             .Select(static m => m.Process!.Replica!)
             .ToList();
         _fewestVoters = replicas.Select(static r => CountVoters(r)).Append(_fewestVoters).Min();
+        NotePowerCuts();
         // Asked first: those that are left are soon sound again.
         _isOver = _voters.Count > 0
             ? Math.Max(CountLost(replicas), _gaveWay.Count) > (Math.Max(_fewestVoters, view.Plan.GroupSize) - 1) / 2
@@ -63,6 +66,20 @@ internal sealed class MajorityWatch(RunView view)
         && replicas[0].Status.Registry.Current.Count() == replicas.Count;
 
     private static int CountVoters(Replica replica) => replica.Status.Registry.Current.Count(static e => e.Votes);
+
+    // At level leader, a reply waits for no sync.
+    private void NotePowerCuts()
+    {
+        if (view.Plan.Workload.IsStrong || view.Plan.Durability?.Fsync == FsyncPolicy.Always)
+            return;
+        foreach (var machine in view.Machines)
+        {
+            var cuts = machine.Disk?.Counters.PowerCuts ?? 0;
+            if (cuts > _powerCuts.GetValueOrDefault(machine))
+                _gaveWay.Add(machine);
+            _powerCuts[machine] = cuts;
+        }
+    }
 
     private int CountLost(List<Replica> replicas)
     {
