@@ -114,17 +114,17 @@ internal sealed class Divergences
         if (peer.Status is not { Ready: true } status || _peers.IsForgotten(peer))
             return;
         _registrar.TryRebuild(
-            new Finding.MissedDeletions(CompareWith(status)),
+            new Finding.MissedDeletions(CompareWith(peer, status)),
             $"it lost synced data, and '{peer.Name}' has already collected tombstones based on that data");
     }
 
-    private Survivors CompareWith(ReplicaStatus theirs)
+    private Survivors CompareWith(Peer peer, ReplicaStatus theirs)
     {
         // Half of the voters suffice only against a replica that knows of its loss.
         var voters = _peers.Registry.VotingNodes + (_peers.Registrations.Vote.IsDamaged ? 0 : 1);
         var survivors = new Survivors(_peers.All.Count(IsWitness), new Voters(voters));
         // After a fork, equal numbers do not mean equal commits.
-        if (_forks.Forked.Any())
+        if (_forks.Forked.Any() || _forks.HasUnknownTerm(peer))
             return survivors;
         var (own, commits) = (_origins.Vector(), _peers.Registrations.CommitOrigin);
         return survivors with

@@ -65,6 +65,17 @@ internal sealed class ForkFinder(ReplicaContext context, Peers peers, Origins or
         _notices.RemoveAll(notice => notice.Replica == peer.ReplicaId);
     }
 
+    /// <summary>
+    /// Whether a peer has begun a term at a commit that began none here. Skewed clocks can hide such a fork. This
+    /// replica may also have lost that start, so it is no finding, but a reason to keep its data.
+    /// </summary>
+    public bool HasUnknownTerm(Peer peer)
+    {
+        if (origins.Find(CommitOrigin) is not { } commits || commits.Terms.All.ToList() is not [var oldest, ..] own)
+            return false;
+        return peer.Terms.Starts.Except(own).Any(one => one.Number > oldest.Number && one.Number <= commits.Applied);
+    }
+
     /// <summary>Stops the exchange of data with a peer.</summary>
     public void Separate(Peer peer, Divergence divergence)
     {
