@@ -35,16 +35,17 @@ internal sealed class Repeats(Replica replica, NodeChooser nodes, OutgoingLinks 
         // The next leader may need seconds to recover a large entry.
         var dueMs = replica.Groups.RunningMs - replica.Administration.Settings.QuorumTimeoutMs
             - replica.Health.QuorumPatienceMs;
-        var isCutOff = _waiting.Count > 0 && replica.Quorum.MissingMajority is not null;
         foreach (var handle in _waiting)
         {
-            var isHopeless = isCutOff && handle is { Target: Target.Leader, Link.IsPeer: true };
+            var isHopeless = handle.Target == Target.Leader && IsCutOff(handle);
             if (handle.Outcome is null && (handle.DoubtSinceMs <= dueMs || isHopeless))
                 handle.Client.OnEnded(handle, RunOutcome.Lost);
         }
 
         _waiting.RemoveAll(TrySend);
     }
+
+    private bool IsCutOff(SessionHandle handle) => handle.Link.IsPeer && replica.Quorum.MissingMajority is not null;
 
     // True also if the request has ended meanwhile.
     private bool TrySend(SessionHandle handle)
@@ -57,6 +58,10 @@ internal sealed class Repeats(Replica replica, NodeChooser nodes, OutgoingLinks 
             handle.Client.OnEnded(handle, RunOutcome.Lost);
             return true;
         }
+
+        // This node would claim the role itself, and keep the request waiting beyond its time.
+        if (IsCutOff(handle))
+            return false;
 
         // As for a round, this node may be that leader.
         if (nodes.LeaderOf(handle.Link.Group, Target.Round) is not { } leader)
