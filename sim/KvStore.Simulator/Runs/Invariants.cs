@@ -347,6 +347,8 @@ internal sealed class Invariants
     {
         foreach (var (message, _) in process.Unseen)
             _view.Origins[message.Origin] = (machine, process);
+        if (process.LastReplica is { } replica)
+            _view.Origins.TryAdd(replica.Incarnation, (machine, process));
         _view.Ledger.TakeDown(process);
     }
 

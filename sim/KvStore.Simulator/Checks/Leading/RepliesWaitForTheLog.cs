@@ -32,7 +32,7 @@ internal sealed class RepliesWaitForTheLog(RunView view) : Invariant(view)
         if (origin?.Process!.Disk is { } log && !_unanswered.TryAdd(number, [(log, log.Answerable)])
             && View.Plan is { IsCalm: false, Workload.RepeatsPlainWrites: true })
             _unanswered[number].Add((log, log.Answerable));
-        if (!View.Plan.HasCopies)
+        if (View.Plan is { HasCopies: false, HasTerms: false })
             return;
         var logs = View.Running.Where(other => other != origin).Select(static other => other.Process!.Disk);
         _atPeers.TryAdd(number, [.. logs.OfType<StoreDisk>().Select(static other => (other, other.Answerable))]);
