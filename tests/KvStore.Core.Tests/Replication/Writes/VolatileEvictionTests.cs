@@ -104,6 +104,8 @@ public sealed class VolatileEvictionTests
         {
             var replica = cluster.Replicas[random.Next(3)];
             var command = replica.Ready ? random.Next(8) : 7;
+            // No write waits for a copy. At any level but one, a leader's boundary could drop it.
+            replica.Writes.AreLocal = true;
             if (command == 0)
                 stage.Set(replica, kept = $"v{step}");
             else if (command == 1)
