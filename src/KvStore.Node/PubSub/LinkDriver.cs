@@ -11,13 +11,14 @@ internal sealed class LinkDriver
     private readonly IActorRef _store;
     private readonly Shard _shard;
     private readonly GroupRelay _otherGroups;
+    private readonly MessageBacklog _backlog;
     private IncarnationId[] _peers = [];
     private IncarnationId[] _outsiders = [];
     private bool _isFlushQueued;
 
-    public LinkDriver(IActorRef store, Shard shard, GroupRelay otherGroups)
+    public LinkDriver(IActorRef store, Shard shard, GroupRelay otherGroups, MessageBacklog backlog)
     {
-        (_store, _shard, _otherGroups) = (store, shard, otherGroups);
+        (_store, _shard, _otherGroups, _backlog) = (store, shard, otherGroups, backlog);
         var settings = shard.Replica.Administration.Settings;
         Links = new PeerLinks(() => shard.Replica.ElapsedMs, settings.MessageBytes, settings.LongestMessageBytes)
         {
@@ -57,6 +58,7 @@ internal sealed class LinkDriver
     {
         _peers = [.. _shard.Replica.Status.Peers.Where(static p => p.Reachable).Select(static p => p.Replica)];
         _outsiders = [.. _shard.Replica.Groups.LiveOutsiders];
+        _backlog.SetNodes(_peers, _outsiders, _shard.Replica.ElapsedMs);
         _otherGroups.SetNodes(_outsiders);
         Links.SetPeers([.. _peers, .. _outsiders]);
         Flush();
@@ -69,7 +71,7 @@ internal sealed class LinkDriver
             Refresh();
     }
 
-    private string NameOf(IncarnationId node) =>
+    public string NameOf(IncarnationId node) =>
         _shard.Replica.Status.Peers.FirstOrDefault(peer => peer.Replica == node)?.Name
         ?? _shard.Replica.Groups.Nodes.FirstOrDefault(other => other.Replica == node)?.Name ?? "";
 

@@ -12,7 +12,7 @@ namespace KvStore.Node.PubSub;
 // Each batch of published messages goes straight to every member of the group, with this node's causal position. The
 // receiver's CausalInbox queues a sender's batches until its replica covers that position. GroupRelay sends a node of
 // another group only the messages that it has a subscriber for. They wait in the same way, for the Dependencies in that
-// group.
+// group. The MessageBacklog sends lost batches again. If it no longer has them, the receiver closes its subscribers.
 //
 // KeyspaceNotifier names a command's keyspace events on the node that runs it. While any peer wants events, they travel
 // with the mutations as NamedMutations. The receiver applies these, and publishes the events of the keys that changed.
@@ -23,8 +23,8 @@ namespace KvStore.Node.PubSub;
 // that the group does not own have no events, which hides the import and the deletion of a slot move.
 
 /// <summary>
-/// Carries published messages between nodes, at most once as in Redis, and delivers each after the writes that preceded
-/// it. Used on the store's turn.
+/// Carries published messages between nodes, and delivers each after the writes that preceded it. Used on the store's
+/// turn.
 /// </summary>
 internal sealed class MessageRelay : ISubscriptionsHost
 {
@@ -33,9 +33,9 @@ internal sealed class MessageRelay : ISubscriptionsHost
     private readonly Replica _replica;
     private readonly OperatorLog _log;
     private readonly CausalInbox _inbox;
+    private readonly MessageBacklog _backlog;
     private readonly PublishedMessages.Collector _collector = new();
     private readonly bool _isClusterMode;
-    private long _lastBatch;
     private long _countedBytes;
     private bool _isForwardQueued;
 
@@ -44,10 +44,12 @@ internal sealed class MessageRelay : ISubscriptionsHost
         (_store, _shard, _replica, _log, _isClusterMode) = (store, shard, shard.Replica, log, isClusterMode);
         Subscriptions = new Subscriptions(this);
         OtherGroups = new(Subscriptions, _replica.Administration.Settings.MessageBytes, SendOutside, QueueForward);
-        Driver = new(store, shard, OtherGroups);
+        _backlog = new(shard.Peers.Send);
+        Subscriptions.Peers.Forgotten = _backlog.OnSubscribersForgotten;
+        Driver = new(store, shard, OtherGroups, _backlog);
         var causality = _replica.Leadership.Causality;
         // A loading node answers no reads, so its subscribers cannot see an old value.
-        _inbox = new(position => !_replica.Ready || causality.Covers(position), causality.Fetch, Deliver);
+        _inbox = new(position => !_replica.Ready || causality.Covers(position), causality.Fetch, Deliver, OnMissed);
     }
 
     /// <summary>The subscribers of this node.</summary>
@@ -68,6 +70,12 @@ internal sealed class MessageRelay : ISubscriptionsHost
                 var lacking = _replica.Groups.Dependencies.Learn(batch.Dependencies);
                 _inbox.Receive(lacking.Count > 0 ? batch with { Position = lacking } : batch, _replica.ElapsedMs);
                 return true;
+            case PublishedMark mark:
+                _shard.Peers.Send(mark.Sender, _inbox.Answer(mark, _replica.Incarnation, _replica.ElapsedMs));
+                return true;
+            case PublishedReceipt receipt:
+                _backlog.Receive(receipt);
+                return true;
             case ForwardMessages:
                 _isForwardQueued = false;
                 Send();
@@ -81,7 +89,12 @@ internal sealed class MessageRelay : ISubscriptionsHost
     /// <summary>Delivers the messages whose writes have arrived.</summary>
     public void Release() => _inbox.Release(_replica.ElapsedMs);
 
-    public void Tick() => _inbox.Tick(_replica.ElapsedMs);
+    public void Tick()
+    {
+        _inbox.Tick(_replica.ElapsedMs);
+        if (_replica.Upgrades.Active >= ProtocolVersion.Terms)
+            _backlog.Tick(_replica.Incarnation, _replica.ElapsedMs);
+    }
 
     /// <inheritdoc/>
     public void Forward(bool isSharded, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message)
@@ -112,8 +125,9 @@ internal sealed class MessageRelay : ISubscriptionsHost
         if (_collector.Length == 0)
             return;
         var position = _replica.Leadership.Causality.Position();
-        var batch = new PublishedBatch(_replica.Incarnation, ++_lastBatch, position, _collector.Take());
-        _shard.Peers.Broadcast(batch with { Dependencies = _replica.Groups.Dependencies.Position });
+        var batch = new PublishedBatch(_replica.Incarnation, Number: 0, position, _collector.Take());
+        batch = _backlog.AddForGroup(batch with { Dependencies = _replica.Groups.Dependencies.Position });
+        _shard.Peers.Broadcast(batch);
         Driver.CountBroadcast(Subscriptions.PublishedBytes - _countedBytes);
         _countedBytes = Subscriptions.PublishedBytes;
     }
@@ -122,8 +136,8 @@ internal sealed class MessageRelay : ISubscriptionsHost
     private void SendOutside(IncarnationId node, byte[] messages)
     {
         var seen = VersionVector.Max(_replica.Leadership.Causality.Position(), _replica.Groups.Dependencies.Position);
-        var batch = new PublishedBatch(_replica.Incarnation, ++_lastBatch, VersionVector.Empty, messages);
-        _shard.Peers.Send(node, batch with { Dependencies = seen });
+        var batch = new PublishedBatch(_replica.Incarnation, Number: 0, VersionVector.Empty, messages);
+        _backlog.SendOutside(node, batch with { Dependencies = seen });
         Driver.Links.CountMessages(node, messages.Length);
     }
 
@@ -133,6 +147,12 @@ internal sealed class MessageRelay : ISubscriptionsHost
             return;
         _isForwardQueued = true;
         _store.Tell(ForwardMessages.Instance, _store);
+    }
+
+    private void OnMissed(IncarnationId sender)
+    {
+        if (Subscriptions.CloseAll() is > 0 and var count)
+            _log.MessagesMissed(count, Driver.NameOf(sender));
     }
 
     // Cluster clients subscribe to keyspace events in every group.

@@ -103,6 +103,9 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
         address,
         bytes);
 
+    public void MessagesMissed(int subscribers, string node) =>
+        log.Warning("disconnected {0} subscribers: they may have missed messages from {1}", subscribers, node);
+
     public void Unreadable(Address sender, string why) => log.Warning("dropped a message from {0}: {1}", sender, why);
 
     /// <summary>Says who was not let in: the last one of each second, and how many there were.</summary>

@@ -7,6 +7,8 @@ namespace KvStore.Protocol.Peer;
 /// The messages between the services of nodes.
 /// <code>
 /// published  sender 8, number 8, position, dependencies, messages to the end
+/// mark       sender 8, serial 8, confirmed 8, dropped 8, last 8
+/// receipt    receiver 8, serial 8, received 8, gap 1
 /// named      count 4, each: class 4, name as short text, database 4, key block; then mutations
 /// update     sender 8, receiver 8, epoch 8, receiver's epoch 8, sequence 8, acknowledged 8,
 ///            count 4, each: kind 1, name block, number 8, text block
@@ -25,12 +27,35 @@ internal static class ServiceFormats
     public static IReadOnlyList<ByteFormat<PeerMessage>> All { get; } =
     [
         new ByteFormat<PeerMessage, PublishedBatch>((byte)'p', Write, ReadPublished, SizeOf),
+        new ByteFormat<PeerMessage, PublishedMark>(
+            (byte)'*',
+            Write,
+            static (ref from) => new(from.Incarnation(), from.Number(), from.Number(), from.Number(), from.Number())),
+        new ByteFormat<PeerMessage, PublishedReceipt>(
+            (byte)'+', Write, static (ref from) => new(from.Incarnation(), from.Number(), from.Number(), from.Flag())),
         new ByteFormat<PeerMessage, NamedMutations>((byte)'n', Write, ReadNamed, SizeOf),
         new ByteFormat<PeerMessage, SharedUpdate>((byte)'u', Write, ReadUpdate, SizeOf),
         new ByteFormat<PeerMessage, LongScript>((byte)'f', Write, ReadScript),
         new ByteFormat<PeerMessage, KillScript>(
             (byte)'j', Write, static (ref from) => new(from.Incarnation(), from.Number())),
     ];
+
+    private static void Write(ByteWriter to, PublishedMark mark)
+    {
+        to.Incarnation(mark.Sender);
+        to.Int64(mark.Serial);
+        to.Int64(mark.Confirmed);
+        to.Int64(mark.Dropped);
+        to.Int64(mark.Last);
+    }
+
+    private static void Write(ByteWriter to, PublishedReceipt receipt)
+    {
+        to.Incarnation(receipt.Receiver);
+        to.Int64(receipt.Serial);
+        to.Int64(receipt.Received);
+        to.Flag(receipt.HasGap);
+    }
 
     private static void Write(ByteWriter to, KillScript kill)
     {

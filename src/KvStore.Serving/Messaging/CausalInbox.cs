@@ -5,13 +5,15 @@ namespace KvStore.Serving.Messaging;
 
 /// <summary>
 /// Delays the messages that peers have published until this node has applied the writes that preceded them. Each
-/// sender's batches are delivered in order and at most once. At a limit they are delivered early, never dropped.
+/// sender's batches are delivered in order and once. At a limit they are delivered early, never dropped.
 /// </summary>
 /// <param name="covers">Whether this node has applied a position.</param>
 /// <param name="fetch">Asks peers for the missing mutations of a position.</param>
 /// <param name="deliver">Passes a batch to this node's subscribers.</param>
+/// <param name="missed">Called with a sender that no longer has some batches which have not arrived.</param>
 public sealed class CausalInbox(
-    Func<VersionVector, bool> covers, Action<VersionVector> fetch, Action<PublishedBatch> deliver)
+    Func<VersionVector, bool> covers, Action<VersionVector> fetch, Action<PublishedBatch> deliver,
+    Action<IncarnationId> missed)
 {
     /// <summary>Mutations that have not followed their message after this time were probably lost.</summary>
     public const long FetchAfterMs = 100;
@@ -25,11 +27,11 @@ public sealed class CausalInbox(
     /// </summary>
     public const long MaxQueuedBytes = 16 << 20;
 
+    /// <summary>Each restart of a peer adds a node. Beyond this many, the longest silent is forgotten.</summary>
+    internal const int MaxNodes = 256;
+
     /// <summary>The memory of a batch beside its messages, roughly.</summary>
     private const int BatchBytes = 256;
-
-    /// <summary>A sender that was silent for this long is forgotten, since it may be gone.</summary>
-    private const long ForgetAfterMs = 60_000;
 
     private readonly Dictionary<IncarnationId, Sender> _senders = [];
     private int _waiting;
@@ -38,15 +40,33 @@ public sealed class CausalInbox(
     public void Receive(PublishedBatch batch, long nowMs)
     {
         ArgumentNullException.ThrowIfNull(batch);
-        if (!_senders.TryGetValue(batch.Sender, out var sender))
-            _senders.Add(batch.Sender, sender = new Sender());
+        var sender = Hear(batch.Sender, nowMs);
         if (batch.Number <= sender.LastNumber)
             return;
-        (sender.LastNumber, sender.HeardAtMs) = (batch.Number, nowMs);
+        if (batch.Number > sender.LastNumber + 1)
+        {
+            if (sender.Repeats)
+                return;
+            sender.Skipped = batch.Number - 1;
+        }
+        sender.LastNumber = batch.Number;
         sender.Batches.Enqueue((batch, nowMs));
-        sender.SizeBytes += batch.Messages.Length + BatchBytes;
+        sender.SizeBytes += SizeOf(batch);
         _waiting++;
         Release(sender, nowMs);
+    }
+
+    /// <summary>Says which of a sender's batches have arrived, and passes over those that never will.</summary>
+    public PublishedReceipt Answer(PublishedMark mark, IncarnationId self, long nowMs)
+    {
+        ArgumentNullException.ThrowIfNull(mark);
+        var sender = Hear(mark.Sender, nowMs);
+        if (mark.Dropped > sender.LastNumber)
+            sender.LastNumber = sender.Skipped = mark.Dropped;
+        if (sender.Skipped > mark.Confirmed)
+            missed(mark.Sender);
+        (sender.Repeats, sender.Skipped) = (true, 0);
+        return new(self, mark.Serial, sender.LastNumber, HasGap: sender.LastNumber < mark.Last);
     }
 
     /// <summary>Delivers the batches whose wait is over. Call it whenever mutations may have been applied.</summary>
@@ -62,13 +82,26 @@ public sealed class CausalInbox(
     public void Tick(long nowMs)
     {
         Release(nowMs);
-        foreach (var (id, sender) in _senders)
+        foreach (var sender in _senders.Values)
         {
             if (sender.Batches.TryPeek(out var first) && nowMs - first.ArrivedAtMs >= FetchAfterMs)
                 fetch(first.Batch.Position);
-            else if (nowMs - sender.HeardAtMs >= ForgetAfterMs)
-                _senders.Remove(id);
         }
+    }
+
+    internal static long SizeOf(PublishedBatch batch) => batch.Messages.Length + BatchBytes;
+
+    private Sender Hear(IncarnationId id, long nowMs)
+    {
+        if (!_senders.TryGetValue(id, out var sender))
+        {
+            if (_senders.Count >= MaxNodes
+                && _senders.Remove(_senders.MinBy(static known => known.Value.HeardAtMs).Key, out var gone))
+                Release(gone, long.MaxValue);
+            _senders.Add(id, sender = new Sender());
+        }
+        sender.HeardAtMs = nowMs;
+        return sender;
     }
 
     private void Release(Sender sender, long nowMs)
@@ -79,7 +112,7 @@ public sealed class CausalInbox(
             if (!isAtLimit && !covers(first.Batch.Position))
                 return;
             sender.Batches.Dequeue();
-            sender.SizeBytes -= first.Batch.Messages.Length + BatchBytes;
+            sender.SizeBytes -= SizeOf(first.Batch);
             _waiting--;
             deliver(first.Batch);
         }
@@ -92,6 +125,12 @@ public sealed class CausalInbox(
         public long SizeBytes { get; set; }
 
         public long LastNumber { get; set; }
+
+        /// <summary>True once it has sent a mark. Until then, it may be of a release that repeats no batch.</summary>
+        public bool Repeats { get; set; }
+
+        /// <summary>The last batch that was passed over since its last mark.</summary>
+        public long Skipped { get; set; }
 
         public long HeardAtMs { get; set; }
     }

@@ -57,7 +57,7 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
     internal Action<SubscriptionKind, ReadOnlySpan<byte>>? CountChanged { get; set; }
 
     /// <summary>The subscribers of other nodes.</summary>
-    internal PeerSubscriptions Peers { get; } = new();
+    public PeerSubscriptions Peers { get; } = new();
 
     /// <summary>True while no client of this node has subscribed to ordinary channels.</summary>
     public bool IsSilent => Of(SubscriptionKind.Channel).All.Count == 0 && Of(SubscriptionKind.Pattern).All.Count == 0;
@@ -153,6 +153,14 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
             return;
         Push(session, message);
         CloseOverrun();
+    }
+
+    /// <summary>Disconnects the subscribers, whose only sign of a lost message that is. Returns their number.</summary>
+    public int CloseAll()
+    {
+        var sessions = _nameBytes.Keys.Where(static session => session.SentinelOffset == 0).ToList();
+        sessions.ForEach(Disconnect);
+        return sessions.Count;
     }
 
     /// <summary>Sends an event of Sentinel, whose text depends on the port to which a subscriber has come.</summary>
@@ -283,11 +291,16 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
         // It may have been to get the message more than once.
         if (session is { Closing: true, IsListener: false })
             return;
-        session.Closing = true;
         CutOff++;
         host.OnCutOff(session, session.Pushes!.Bytes);
-        session.Pushes.Discard();
-        session.Pushes.CutOff();
+        Disconnect(session);
+    }
+
+    private void Disconnect(ClientSession session)
+    {
+        session.Closing = true;
+        session.Pushes?.Discard();
+        session.Pushes?.CutOff();
         Leave(session);
     }
 

@@ -16,7 +16,8 @@ public sealed class CausalInboxTests
     public CausalInboxTests() => _inbox = new(
         position => position[Origin].Number <= _applied,
         position => _fetched.Add(position[Origin].Number),
-        batch => _delivered.Add(batch.Number));
+        batch => _delivered.Add(batch.Number),
+        missed: static _ => { });
 
     [Fact]
     public void A_batch_waits_for_its_writes_and_holds_back_only_its_own_sender()

@@ -4,11 +4,11 @@ namespace KvStore.Core.Replication.Messages;
 public closed record ServiceMessage : PeerMessage;
 
 /// <summary>
-/// The messages that a node's clients have published since its last batch. It is sent once: as in Redis, a subscriber
-/// misses a message that is lost.
+/// The messages that a node's clients have published since its last batch. If it is lost, a
+/// <see cref="PublishedMark"/> finds that out.
 /// </summary>
 /// <param name="Sender">The publishing node.</param>
-/// <param name="Number">Grows with each batch of the sender.</param>
+/// <param name="Number">Grows with each batch for this receiver; by 1, unless the sender is 0.8.0.</param>
 /// <param name="Position">The mutations that the receiver must have applied before it delivers the messages.</param>
 /// <param name="Messages">The encoded messages, checked when the batch was decoded.</param>
 public sealed record PublishedBatch(
@@ -16,6 +16,30 @@ public sealed record PublishedBatch(
 {
     /// <summary>Further writes that the sender knew of. The receiver waits for those of its own group.</summary>
     public VersionVector Dependencies { get; init; } = VersionVector.Empty;
+}
+
+/// <summary>Asks which batches have arrived. It is repeated until all have.</summary>
+/// <param name="Sender">The publishing node.</param>
+/// <param name="Serial">Counts its marks.</param>
+/// <param name="Confirmed">The receiver has the batches up to this one, or they precede its arrival.</param>
+/// <param name="Dropped">The sender cannot repeat those up to this one.</param>
+/// <param name="Last">The last that it has sent.</param>
+public sealed record PublishedMark(IncarnationId Sender, long Serial, long Confirmed, long Dropped, long Last)
+    : ServiceMessage
+{
+    /// <inheritdoc/>
+    public override byte SinceProtocol => ProtocolVersion.Terms;
+}
+
+/// <summary>The answer to a <see cref="PublishedMark"/>. If it is lost, the next mark asks again.</summary>
+/// <param name="Receiver">The node that answers.</param>
+/// <param name="Serial">That of the mark.</param>
+/// <param name="Received">It needs no batch up to this one.</param>
+/// <param name="HasGap">True if it lacks some that preceded the mark.</param>
+public sealed record PublishedReceipt(IncarnationId Receiver, long Serial, long Received, bool HasGap) : ServiceMessage
+{
+    /// <inheritdoc/>
+    public override byte SinceProtocol => ProtocolVersion.Terms;
 }
 
 /// <summary>
