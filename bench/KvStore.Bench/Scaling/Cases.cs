@@ -69,7 +69,8 @@ internal static partial class Cases
             // A case cannot spell a binary chunk.
             && !spec.Name.EndsWith(".loadchunk", StringComparison.Ordinal)
             && spec.Group is not ("scripting" or "search")
-            && !spec.Name.StartsWith("kvdata|", StringComparison.Ordinal) && spec.Name is not ("lolwut" or "kvwatch"))
+            && !spec.Name.StartsWith("kvdata|", StringComparison.Ordinal)
+            && spec.Name is not ("lolwut" or "kvwatch" or "kvresume"))
         .Except(All.SelectMany(static fixture => fixture.Cases).Select(SpecOf))
         .Select(static spec => spec.Name);
 

@@ -256,7 +256,7 @@ public sealed partial class CommandSpec : CommandShape
 
     private bool HasOwnLevel()
     {
-        if (IsDelete || Role != TransactionRole.Queued)
+        if (IsDelete || Role != TransactionRole.Queued || Has(CommandTraits.Resumes))
             return true;
         return Has(CommandFlags.Query | CommandFlags.OnlyLinearizable);
     }

@@ -29,7 +29,16 @@ internal enum CommandTraits : long
     /// <summary>Writes the one entry that a storage key names, so a stage can hold it.</summary>
     ImportsEntry = 1L << 5,
 
+    /// <summary>KVRESUME. It runs at level leader, whatever the connection's levels are.</summary>
+    Resumes = 1L << 6,
+
+    /// <summary>KVACK.</summary>
+    Acknowledges = 1L << 7,
+
     // May it run?
+
+    /// <summary>Every user who has logged in may run it.</summary>
+    NeedsNoPermission = 1L << 10,
 
     /// <summary>It needs the permission for all databases.</summary>
     NeedsAllDatabases = 1L << 8,

@@ -126,6 +126,29 @@ internal static class Errors
     public static string AppliedInPart(string error) =>
         $"TIMEOUT the command was applied in some groups, and another answered: {error}";
 
+    /// <summary>Ends the connection of a resumable session. Its unanswered commands may have run.</summary>
+    public static string Resume(string cause) => $"RESUME {cause}";
+
+    /// <summary>The same, but they have not run on this connection.</summary>
+    public static string Renew(string cause) => $"RENEW {cause}";
+
+    public const string Unbound = "NOLEADER the session's leader or a setting has changed; not applied";
+
+    public const string ReplyLost = "TIMEOUT the reply was lost with its connection; the command may have been applied";
+
+    public static string NotResumable(string cause) => $"ERR sessions cannot be resumed while {cause}";
+
+    /// <summary>True for a refusal of a command that may have run.</summary>
+    public static bool IsOfUnknownOutcome(string error) =>
+        error.Split(' ', 2)[0] == "TIMEOUT" || error.Contains("may or may not", StringComparison.Ordinal);
+
+    /// <summary>True for a refusal of a command that has found no leader with a majority.</summary>
+    public static bool IsOfMissingLeader(string error) =>
+        IsOfMinority(error) || error.Split(' ', 2)[0] is "NOLEADER" or "NOQUORUM";
+
+    public const string WatchLost =
+        "EXECABORT Transaction discarded because of: its WATCH has failed or was lost; begin again with WATCH";
+
     public const string Unblocked = "UNBLOCKED client unblocked via CLIENT UNBLOCK";
 
     public static string ReplyTooLong(int limit, long lackingBytes = 0) =>

@@ -40,6 +40,7 @@ public sealed partial class Replica
                 _stream.Backfills.RequestAll();
                 break;
             case Acknowledge or AcknowledgeRequest or CopyRequest or CopyConfirmation or LogSyncRequest or LogSynced:
+            case KeptRequest or KeptSessions:
                 RouteAcknowledgement(message);
                 break;
             case ReplicaStatus status:
@@ -134,6 +135,12 @@ public sealed partial class Replica
                 break;
             case LogSynced answer:
                 _stream.Syncs.Receive(answer);
+                break;
+            case KeptRequest request:
+                _stream.KeptTransfers.Receive(request);
+                break;
+            case KeptSessions answer:
+                _stream.KeptTransfers.Receive(answer);
                 break;
             default:
                 break;

@@ -47,7 +47,10 @@ internal sealed class ClientListener(IActorRef gateway, GatewayEnvironment envir
             error => log.Warning("cannot load the renewed certificate; keeping the old one: {0}", error.Message);
         var bound = _settings.Listens ? BindPorts() : new GatewayBound(EndPoint: null, Encrypted: null);
         if (_settings.UnixSocket is { } unix)
-            _sockets.Add(SocketFile.Listen(unix));
+        {
+            var failure = $"The gateway cannot listen on {unix.Path} (kv.gateway.unix-socket)";
+            _sockets.Add(SocketFile.Listen(unix.Path, unix.Mode, failure));
+        }
         if (_sockets.Count > 0)
             _ = ListenAsync(HoldLoops(), _unbound.Token);
         return bound;

@@ -154,7 +154,8 @@ internal sealed class ReplyGate
     /// <summary>Gives a batch back with an error in place of its replies, and closes its connection.</summary>
     public void Fail(ClientBatch batch, string error)
     {
-        batch.Commands.Abandon(error);
+        var isResumable = batch.Session.IsResumable;
+        batch.Commands.Abandon(isResumable ? $"RESUME {error}" : error);
         Failed?.Invoke(error);
         batch.OnExecuted(BatchStatus.Close);
     }

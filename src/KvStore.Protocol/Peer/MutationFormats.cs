@@ -50,6 +50,25 @@ internal static class MutationFormats
                 to.UInt64(m.Registry);
             },
             static (ref from) => new(from.Incarnation(), from.Stamp(), from.Number(), from.UInt64())),
+        new ByteFormat<PeerMessage, KeptRequest>(
+            (byte)'8',
+            static (to, m) =>
+            {
+                to.Incarnation(m.Replica);
+                to.Int64(m.Number);
+            },
+            static (ref from) => new(from.Incarnation(), from.Number())),
+        new ByteFormat<PeerMessage, KeptSessions>(
+            (byte)'9',
+            static (to, m) =>
+            {
+                to.Incarnation(m.Replica);
+                to.Int64(m.Request);
+                to.Vector(m.Position);
+                to.Block(m.Receipts.Span);
+            },
+            static (ref from) => new(from.Incarnation(), from.Number(), from.Vector(), from.Block()),
+            static m => SizeOf(m.Position) + m.Receipts.Length),
         new ByteFormat<PeerMessage, LogSyncRequest>(
             (byte)'4',
             static (to, m) => WritePosition(to, m.Replica, m.Position),

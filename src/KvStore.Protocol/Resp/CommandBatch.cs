@@ -218,6 +218,20 @@ public sealed class CommandBatch
         return ArgumentsOf(in _commands[index]);
     }
 
+    /// <summary>Puts a request into an earlier place, before the batch has begun.</summary>
+    public void Move(int from, int to)
+    {
+        if (from != to)
+            _commands[to] = _commands[from];
+    }
+
+    /// <summary>Drops the requests from a place on.</summary>
+    public void Truncate(int count)
+    {
+        Array.Clear(_commands, count, Count - count);
+        Count = count;
+    }
+
     /// <summary>Takes over an array of the shared pool into which requests of this batch point.</summary>
     internal void ReturnAtReset(byte[] rented) => (_rented ??= new()).Push(rented);
 

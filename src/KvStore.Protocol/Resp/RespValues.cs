@@ -22,6 +22,9 @@ public static class RespValues
     /// <summary>The value of an integer, or the length of an array or string.</summary>
     public static long NumberOf(ReadOnlyMemory<byte> value) => NumberIn(TextOf(value.Span));
 
+    /// <summary>The contents of a bulk string.</summary>
+    public static ReadOnlySpan<byte> BytesOf(ReadOnlyMemory<byte> bulk) => ElementsOf(bulk).Span[..(int)NumberOf(bulk)];
+
     /// <summary>The elements of an array, as a sequence of values.</summary>
     public static ReadOnlyMemory<byte> ElementsOf(ReadOnlyMemory<byte> array) =>
         array[(TextOf(array.Span).Length + 3)..];

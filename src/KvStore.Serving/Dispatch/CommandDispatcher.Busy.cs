@@ -77,7 +77,7 @@ public sealed partial class CommandDispatcher
         {
             // The client may already have sent the transaction, which must not commit unguarded.
             if (spec.Has(CommandFlags.Watches))
-                context.Session.BreakWatch();
+                context.Session.LoseWatch();
             return Verdict.Refuse(LongScripts.BusyError(_blocking!), spec.Role);
         }
         var checks = _admission.ChecksFor(spec, in context, in state);

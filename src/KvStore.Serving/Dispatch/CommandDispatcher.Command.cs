@@ -34,7 +34,7 @@ public sealed partial class CommandDispatcher
             CarryOut(DecideWhileBusy(spec, batch, ref context, in state), batch, ref context, ref state);
         else if (_admission.ChecksFor(spec, in context, in state) is not Checks.None and var checks)
             CarryOut(_admission.Decide(checks, batch, ref context, in state), batch, ref context, ref state);
-        else if (session.Batch.HasUsedLeader || !spec.MayWrite)
+        else if (!spec.MayWrite || session is { Batch.HasUsedLeader: true, Numbering: null })
             _executor.Call(spec, ref context);
         else
             Execute(spec, ref context, ref state);
@@ -96,6 +96,9 @@ public sealed partial class CommandDispatcher
 
     private void Execute(CommandSpec spec, ref CommandContext context, ref NodeState state)
     {
+        if (context.Session.Numbering is not null && NumberedCommands.NeedsBinding(in context)
+            && _numbered.TryStopWrite(ref context))
+            return;
         // It may change the levels, or hand the role over.
         if (!spec.HasKeys)
             state = state with { IsAtLeader = false };
@@ -117,6 +120,8 @@ public sealed partial class CommandDispatcher
 
     private static void OnRefused(Verdict verdict, CommandBatch batch, ref CommandContext context, ref NodeState state)
     {
+        if (context.Session.Numbering is not null && NumberedCommands.TryEnd(verdict, ref context))
+            return;
         // A command that CLIENT UNBLOCK ends has already run.
         if (verdict.Error is Errors.Unblocked)
             context.Statistics.Commands[context.Spec.Ordinal].Failed++;
@@ -139,6 +144,8 @@ public sealed partial class CommandDispatcher
 
     private Verdict InvolveOtherNodes(Verdict verdict, CommandBatch batch, ref CommandContext context)
     {
+        if (verdict.Kind == VerdictKind.Forward && context.Session.Numbering is { IsUnbound: true })
+            return Verdict.Refuse(Errors.Unbound);
         if (verdict.Kind == VerdictKind.Forward)
             verdict = Remote.Router.Start(verdict.Destination, batch, ref context);
         // The caller of a remote session tries another node instead.

@@ -47,6 +47,7 @@ public sealed partial class CommandDispatcher
     private readonly TrackedCommands _tracked;
     private readonly BlockedCommands _blocked;
     private readonly Reruns _reruns;
+    private readonly NumberedCommands _numbered;
     private readonly WaiterRunner _waiters;
     private readonly ClientWrites _writes;
     private readonly int _lightOutputBytes;
@@ -67,7 +68,9 @@ public sealed partial class CommandDispatcher
         _tracked = new(_executor, parts.Tracking);
         _blocked = new(parts.Blocked, _views.Replica);
         _reruns = new(parts);
-        _waiters = new(_executor, _views, parts.Waiters, parts.Blocked, _authorization, parts.Placement, _limits);
+        _numbered = new(parts.Bindings);
+        _waiters = new(
+            _executor, _views, parts.Waiters, parts.Blocked, _authorization, parts.Placement, parts.Bindings, _limits);
         Remote = new(parts, _waiters, Run);
     }
 
@@ -187,6 +190,8 @@ public sealed partial class CommandDispatcher
             return false;
         session.UpdateLevels();
         session.Batch = default;
+        if (session is { IsResumable: true, Remote: null })
+            NumberedCommands.TakeAcknowledgements(batch, session);
         return true;
     }
 
@@ -244,15 +249,15 @@ public sealed partial class CommandDispatcher
             _counters.Processed += counted;
             if (session.Tracking is not null && !IsInScript)
                 _tracked.BeginRequest((CommandSpec?)request.Command, in context);
-            if (request.Command is null)
+            if (request.Command is not CommandSpec spec)
                 RejectUnknown(ref context, request.Error?.Message ?? Errors.UnknownCommand(in context), request.Error);
-            else
-                Dispatch(batch, (CommandSpec)request.Command, ref context, ref state);
+            else if (session.Numbering is null || !NumberedCommands.TryAnswer(batch, spec, ref context))
+                Dispatch(batch, spec, ref context, ref state);
             if (session.Command.DefinesAt is { } level && !context.IsSuspended)
                 DefinitionChanges.Confirm(level, batch, ref context);
             if (context.IsSuspended)
                 return Suspend(batch, ref context);
-            if (session.Batch.RepeatedWrites is not null || receipts is not null)
+            if (session.Batch.RepeatedWrites is not null || receipts is not null || session.Numbering is not null)
                 EndCommand(batch, session);
             if (_waiters.HasReady && !IsInScript)
                 ServeWaiters(receipts);

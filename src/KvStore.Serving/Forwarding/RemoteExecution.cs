@@ -43,7 +43,7 @@ namespace KvStore.Serving.Forwarding;
 //
 // * Transactions are queued on the caller and sent with EXEC. Their commands about the connection or the node, such as
 //   CLIENT and CONFIG, run on the caller afterwards. WATCH goes to the session that will run the transaction. Each
-//   request names the connection's last WATCH, and a session that did not run it counts the watch as broken.
+//   request names the connection's last WATCH, and a session that did not run it compares the keys' marks (Watch).
 // * Tracking: the caller tracks forwarded reads in its own group, because it gets the same writes (LocalTracking). The
 //   callee tracks the requests of other groups, and those with a script.
 // * Monitors: a caller that has monitors marks its requests. The callee then sends the commands that their scripts have
@@ -106,12 +106,15 @@ public sealed class RemoteExecution
         _rounds = new(replica, _transport, parts.Running, waiters, execute, parts);
         _incoming = new(
             replica, parts.Views.Server, _transport, new(parts.Table, replica.Quorum, tracking), parts.Waiters, _rounds,
-            parts.Ready, (link, id) => OpenSession(parts, link, id));
+            parts.Ready, (link, id) => OpenSession(parts, link, id))
+        {
+            Bindings = parts.Bindings,
+        };
         parts.Memory.LinkBytes = () => _incoming.BacklogBytes;
         _outgoing = new(replica, _transport, _nodes);
 
         var reads = new LocalTracking(tracking);
-        var writer = new RequestWriter(_transport, reads, parts.Routes, parts.Views.Time);
+        var writer = new RequestWriter(replica, _transport, reads, parts.Routes, parts.Views.Time);
         var targets = new Targets(
             replica, parts.Routes, _nodes, _outgoing,
             session => new(++_lastClient, session, replica, blocked, tracking));
@@ -207,6 +210,7 @@ public sealed class RemoteExecution
         var passedMs = _replica.Groups.RunningMs - _tickedMs;
         _tickedMs += passedMs;
         _limits.Tick(passedMs);
+        _incoming.Bindings.Tick();
         _nodes.Tick();
         _nodeCalls.Tick();
         _outgoing.Tick(passedMs);

@@ -5,6 +5,7 @@ using KvStore.Core.Flow;
 using KvStore.Protocol.Resp;
 using KvStore.Serving.Pipeline.Blocking;
 using KvStore.Serving.Pipeline.Functions;
+using KvStore.Serving.Pipeline.Resuming;
 using KvStore.Serving.Pipeline.Routing;
 using KvStore.Serving.Pipeline.Slices;
 using KvStore.Serving.Pipeline.Tracking;
@@ -56,7 +57,8 @@ public sealed class CommandParts
         Waiters = new(views.Replica.Changes, table.Types);
         Blocked = new(views.Replica, views.Server, Waiters, Ready);
         Tracking = new(views);
-        Connections = new(views, Watched, Tracking);
+        Bindings = new(views.Replica);
+        Connections = new(views, Watched, Tracking, Bindings);
         Libraries = new(views.Replica.Definitions, views.Scripts);
         Pause = new(views, Libraries);
         Placement = new(views.Replica, views.Databases, views.Server);
@@ -201,6 +203,8 @@ public sealed class CommandParts
     internal WaitQueues Waiters { get; }
 
     internal RemovalQueue Removals { get; }
+
+    internal Bindings Bindings { get; }
 
     internal WatchedKeys Watched { get; }
 

@@ -1,5 +1,6 @@
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
+using KvStore.Serving.Pipeline.Resuming;
 using KvStore.Serving.Pipeline.Tracking;
 using KvStore.Serving.Sessions;
 using KvStore.Serving.Views;
@@ -12,10 +13,12 @@ public sealed class Connections
     private readonly CommandViews _views;
     private readonly WatchedKeys _watched;
     private readonly ClientTracking _tracking;
+    private readonly Bindings _bindings;
     private SlotMap _map;
 
-    internal Connections(CommandViews views, WatchedKeys watched, ClientTracking tracking)
+    internal Connections(CommandViews views, WatchedKeys watched, ClientTracking tracking, Bindings bindings)
     {
+        _bindings = bindings;
         (_views, _watched, _tracking, _map) = (views, watched, tracking, views.Replica.Groups.Map);
         views.Replica.Groups.MapChanged += (_, _) => OnMapChanged();
     }
@@ -30,6 +33,9 @@ public sealed class Connections
         Stages.Drop(session);
         _tracking.Stop(session);
         session.Routes?.Close();
+        // The journal of a remote session that ends may have the replies of a draft that was undone.
+        _bindings.End(session.Numbering?.Binding);
+        _bindings.End(session.Binding);
         if (session.IsListener)
             _views.Subscriptions.Leave(session);
     }
@@ -49,17 +55,21 @@ public sealed class Connections
         session.Watch = null;
     }
 
-    /// <summary>Whether a watched key has changed, or is watched on another node. Expires keys that are due.</summary>
-    internal bool IsWatchBroken(ClientSession session)
+    /// <summary>Whether a watched key has changed; null if no node can tell. Expires keys that are due.</summary>
+    internal bool? HasWatchedKeyChanged(ClientSession session)
     {
-        if (session.Watch is not { IsBroken: false, RemoteNumber: 0 } watch)
+        if (session.Watch is not { IsBroken: false } watch)
             return session.Watch is not null;
+        if (watch.IsLost || watch.LacksMarks)
+            return null;
         foreach (var name in watch.Keys)
         {
             var key = StorageKey.Parse(name);
             _ = _views.Databases[key.Database].TypeOf(key.Key);
         }
-        return watch.IsBroken;
+        if (watch.IsBroken || watch is { HasGap: false, RemoteNumber: 0 })
+            return watch.IsBroken;
+        return watch.Marks.Any(key => KeyMark.Of(key.Key, _views.Replica.Data).HasChangedSince(key.Value));
     }
 
     // This node sees no further change of the keys that have moved away.
@@ -70,7 +80,7 @@ public sealed class Connections
         _map = groups.Map;
         if (lost.IsEmpty)
             return;
-        _watched.BreakIn(lost, _map.Pins);
+        _watched.Release(lost, _map.Pins);
         _tracking.InvalidateAll();
     }
 }

@@ -6,6 +6,7 @@ using KvStore.Core.Replication;
 using KvStore.Protocol.Resp;
 using KvStore.Serving.Pipeline.Blocking;
 using KvStore.Serving.Pipeline.Functions;
+using KvStore.Serving.Pipeline.Resuming;
 using KvStore.Serving.Pipeline.Slices;
 using KvStore.Serving.Pipeline.Tracking;
 using KvStore.Serving.Sessions;
@@ -82,6 +83,8 @@ internal static class ServerContext
         public CallStatistics Statistics => context.Parts.Statistics;
 
         public Connections Connections => context.Parts.Connections;
+
+        public Bindings Bindings => context.Parts.Bindings;
 
         public MemoryBudget Memory => context.Parts.Memory;
 

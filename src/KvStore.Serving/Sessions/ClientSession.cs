@@ -155,10 +155,22 @@ public sealed partial class ClientSession : ICommandClient
 
     /// <summary>
     /// True when the store keeps something for the connection that has to go with it: subscriptions, watched keys,
-    /// tracking, a stage, or sessions on other nodes.
+    /// tracking, a stage, a binding, or sessions on other nodes.
     /// </summary>
-    public bool IsRemembered =>
-        IsListener || Watch is not null || Tracking is not null || Routes is not null || Stage is not null;
+    public bool IsRemembered => IsListener || Binding is not null
+        || Watch is not null || Tracking is not null || Routes is not null || Stage is not null;
+
+    /// <summary>True after KVRESUME.</summary>
+    public bool IsResumable => Numbering is not null;
+
+    /// <summary>Null unless it <see cref="IsResumable"/>.</summary>
+    internal Numbering? Numbering { get; set; }
+
+    /// <summary>Null unless its writes here leave receipts.</summary>
+    internal IReceiptWriter? Receipts => Numbering is { } numbering ? numbering.Receipts : Remote?.Receipts;
+
+    /// <summary>The binding that its last KVRESUME has made on this node; null for none.</summary>
+    internal Binding? Binding { get; set; }
 
     /// <summary>
     /// Set when the connection has changed a subscription, script or setting that peers must know. Its replies and its
@@ -205,6 +217,9 @@ public sealed partial class ClientSession : ICommandClient
 
     /// <summary>The keys that it watches; null for none.</summary>
     internal Watch? Watch { get; set; }
+
+    /// <summary>The marks with which its next WATCH was answered on another connection; null for none.</summary>
+    internal byte[]? EarlierMarks { get; set; }
 
     /// <summary>Its options of CLIENT TRACKING; null while tracking is off.</summary>
     internal TrackingState? Tracking { get; set; }
@@ -307,11 +322,11 @@ public sealed partial class ClientSession : ICommandClient
             Pushes?.MoveTo(reply);
     }
 
-    /// <summary>Makes its next EXEC fail, as if a watched key had changed.</summary>
-    internal void BreakWatch()
+    /// <summary>Makes its next EXEC fail, because its keys are not watched.</summary>
+    internal void LoseWatch()
     {
         Watch ??= new Watch();
-        Watch.IsBroken = true;
+        Watch.IsLost = true;
     }
 
     /// <summary>Notes what it has subscribed to.</summary>

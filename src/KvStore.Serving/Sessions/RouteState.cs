@@ -79,6 +79,9 @@ internal interface IRemoteSession
     /// <summary>True if a command of its request has run before the current one.</summary>
     bool IsPastFirstCommand { get; }
 
+    /// <summary>True if the caller takes the marks of the keys as the reply to WATCH.</summary>
+    bool WantsMarks { get; }
+
     /// <summary>True after <see cref="Stop"/>.</summary>
     bool HasStopped { get; }
 
@@ -99,6 +102,9 @@ internal interface IRemoteSession
 
     /// <summary>Hands the current command and the rest of the request back to the caller.</summary>
     void Stop(bool needsLeader);
+
+    /// <summary>The same, because its client must begin a new session before it writes.</summary>
+    void StopUnbound();
 
     /// <summary>Sends an invalidation to the caller; null stands for all keys.</summary>
     void Invalidate(IReadOnlyList<byte[]>? keys);

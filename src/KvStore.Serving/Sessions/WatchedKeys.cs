@@ -4,32 +4,6 @@ using KvStore.Core.Storage;
 
 namespace KvStore.Serving.Sessions;
 
-/// <summary>The keys that one connection watches, as storage keys, and whether one of them has changed.</summary>
-internal sealed class Watch
-{
-    public List<byte[]> Keys { get; } = [];
-
-    /// <summary>What they take, with what it takes to find them.</summary>
-    public long Bytes { get; set; }
-
-    /// <summary>True when a watched key has changed: the next transaction is not executed.</summary>
-    public bool IsBroken { get; set; }
-
-    /// <summary>
-    /// True if it began in a draft. It then learns of writes when they are drafted, not at the commit.
-    /// </summary>
-    public bool IsInRounds { get; set; }
-
-    /// <summary>The keys that remote sessions watch for the connection, within their limits.</summary>
-    public HashSet<byte[]> RemoteKeys { get; } = new(BytesComparer.Instance);
-
-    /// <summary>How many keys it watches here, plus those on other nodes.</summary>
-    public int Count => Keys.Count + RemoteKeys.Count;
-
-    /// <summary>The number of the last request that had a remote session watch keys; 0 for none.</summary>
-    public long RemoteNumber { get; set; }
-}
-
 /// <summary>
 /// Finds the connections that watch a key when a client, a peer, a repair or time has changed it. It observes the
 /// keyspace while there are any. Used on the store's turn only.
@@ -73,8 +47,7 @@ internal sealed class WatchedKeys(ChangeFeed changes, RunningTransaction transac
     {
         if (watch is null)
             return null;
-        var copy = new Watch { Bytes = watch.Bytes, IsBroken = watch.IsBroken, IsInRounds = watch.IsInRounds };
-        copy.Keys.AddRange(watch.Keys);
+        var copy = watch.Copy();
         foreach (var name in watch.Keys)
             _watched[name].Add(copy, _watched[name][watch]);
         return copy;
@@ -91,11 +64,21 @@ internal sealed class WatchedKeys(ChangeFeed changes, RunningTransaction transac
         watch.Keys.Clear();
     }
 
-    /// <summary>Breaks the watches on the keys of a region.</summary>
-    public void BreakIn(KeyRegion region, PinTable pins)
+    /// <summary>Stops observing the keys of a region, which have moved to another group.</summary>
+    public void Release(KeyRegion region, PinTable pins)
     {
-        foreach (var (_, watches) in _watched.Where(key => region.Contains(pins.PlaceOf(key.Key))))
-            Break(watches, isGone: false, WriteStage.Committed);
+        var moved = _watched.Where(key => region.Contains(pins.PlaceOf(key.Key))).ToList();
+        foreach (var (name, watches) in moved)
+        {
+            Forget(name);
+            foreach (var watch in watches.Keys)
+                watch.RemoteKeys.Add(name);
+        }
+        foreach (var watch in moved.SelectMany(static key => key.Value.Keys).Distinct())
+        {
+            watch.HasGap = true;
+            watch.Keys.RemoveAll(name => !_watched.ContainsKey(name));
+        }
     }
 
     /// <inheritdoc/>

@@ -59,7 +59,7 @@ internal sealed class AccessCheck(CommandTable table)
         if (rules.Databases is { } allowed && FindDatabase(spec, arguments, allowed, database) is { } refusal)
             return refusal;
         // AUTH, HELLO and their like are everybody's.
-        if (!spec.Has(CommandFlags.NoAuth) && !rules.Allows(spec.Ordinal)
+        if (!spec.Has(CommandFlags.NoAuth) && !spec.Has(CommandTraits.NeedsNoPermission) && !rules.Allows(spec.Ordinal)
             && !(arguments.Count > 1 && rules.Allows(spec.Ordinal, arguments[1])))
             return new(RefusalKind.Command, Encoding.ASCII.GetBytes(spec.Name));
         if (spec.Has(CommandFlags.PubSub))

@@ -70,15 +70,7 @@ public sealed class LeaderFailureTests : IDisposable
         _client.Lines("WATCH k", "GET k").ShouldMatch("^(ERR NOLEADER [^E]*){2}$");
 
         _nodes.Net.Loses = static (_, _, _) => false;
-        _client.Lines("MULTI", "SET k 2", "EXEC").ShouldBe("OK QUEUED (nil)");
-    }
-
-    [Fact]
-    public void A_transaction_that_only_publishes_does_not_run_at_a_leader_without_its_watch()
-    {
-        _client.Lines("WATCH k");
-        _nodes.Net.Crash(_nodes["n1"].Replica);
-        _client.Lines("MULTI", "PUBLISH c m", "EXEC").ShouldBe("OK QUEUED (nil)");
+        _client.Lines("MULTI", "SET k 2", "EXEC").ShouldStartWith("OK QUEUED ERR EXECABORT");
     }
 
     [Fact]

@@ -8,6 +8,7 @@ public sealed class SampleCoverageTests
     private static readonly (string Reason, string Names)[] Exempt =
     [
         ("It may block.", "blmove blmpop blpop brpop brpoplpush bzmpop bzpopmax bzpopmin kvwatch"),
+        ("It uses no key.", "kvresume"),
         ("Its reply is random.", "randomkey"),
         ("Its reply has a time or a version.", "getv object|freq object|idletime xinfo|consumers kvdata|version"),
         ("Its reply depends on how the data is stored.",

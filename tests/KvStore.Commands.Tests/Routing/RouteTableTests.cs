@@ -58,6 +58,7 @@ public sealed class RouteTableTests
     }
 
     private static bool UsesData(CommandSpec spec) => !spec.Has(CommandFlags.Admin) && spec.Subcommands.Count == 0
+        && !spec.Has(CommandTraits.Resumes)
         && (spec.Has(CommandFlags.ReadOnly | CommandFlags.Write | CommandFlags.Watches) || spec.IsScript);
 
     // The place is chosen before the arguments are read, so they may be wrong. Then nothing blocks either.

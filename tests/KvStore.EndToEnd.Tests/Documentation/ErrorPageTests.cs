@@ -61,11 +61,15 @@ public sealed partial class ErrorPageTests
             NotApplied + ", once there is room or with a smaller request"),
         ("READONLY", "The node reaches [no majority](../guide/consistency.md) of the voters, and closes the "
             + "connection. The message names the cause.", NotApplied + ", on another node"),
+        ("RENEW", "A [session](protocol.md#resumable-sessions) must go on with another connection. Its unanswered "
+            + "commands did not run on this one.", "Yes, after KVRESUME"),
+        ("RESUME", "The same, but they may have run.", "Only in the same session"),
         ("SESSIONLOST", "SESSION: a write that the token covers was lost with the node that accepted it.",
             "Yes, but the write is gone: continue without the token"),
         ("TIMEOUT", "At level `leader`: the leader failed, or no majority confirmed, so the command may have run. "
             + "At higher levels: too few voters were reachable to learn whether the write was committed. "
             + "With groups: the node that ran the command was lost, or a split write was applied in part. "
+            + "In a resumed session: its receipt is gone. "
             + "From SESSION: this node has not yet received all that the token covers.",
             "**Only reads, SESSION and idempotent writes**"),
         ("TRYAGAIN", "The key's slot has been moving for too long, or a watch's node is behind or cut off. "

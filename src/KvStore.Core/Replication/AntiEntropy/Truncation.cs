@@ -124,6 +124,7 @@ internal sealed class Truncation(ReplicaContext context, Peers peers, Contents c
         }
         // Its claims may cover what was removed.
         contents.IsSnapshotVoid = true;
+        stream.KeptTransfers.OnDropped();
         if (!context.Stage.IsComplete)
             return;
         if (step.IsLast)

@@ -138,6 +138,7 @@ internal sealed partial class MutationStream
             {
                 advanced = true;
                 _acknowledge.Add(origin);
+                KeptTransfers.OnMissed(origin, mark);
             }
             advanced |= mark.IsClosed && !progress.IsClosed;
             progress.CoverUpTo(mark);
@@ -287,6 +288,7 @@ internal sealed partial class MutationStream
     private void ApplyReceipt(in EntryRecord record, Mutations entry, bool isLast)
     {
         context.Clock.Observe(record.WrittenClock);
+        Kept.Take(record);
         // The last record of a committed entry may be a decision on the registry, which begins as definitions do.
         var mayBeDecision = isLast && entry.Origin == peers.Registrations.CommitOrigin;
         if (!mayBeDecision && DefinitionRecord.Begins(record.Value))

@@ -22,6 +22,8 @@ internal sealed partial class MutationStream
             }
             progress.NoteWrite(clock = record.WrittenClock);
             contents.RenewalHistory.Note(record);
+            if (record.Kind == RecordKind.Receipt)
+                Kept.Take(record);
             if (!contents.IsCollected(record))
                 contents.Apply(record, out _);
         }

@@ -77,6 +77,10 @@ internal sealed partial class MutationStream(
 
     public ReceiptFetches Receipts { get; } = new(context, peers);
 
+    public KeptReplies Kept { get; } = new(context);
+
+    public KeptTransfers KeptTransfers => field ??= new(context, peers, this);
+
     public Reruns Reruns => field ??= new(context, contents, Origins.Boundaries);
 
     public CopyWait CopyWait => field ??= new(context, peers, this);
@@ -100,7 +104,7 @@ internal sealed partial class MutationStream(
     public bool NeedsFlush =>
         Origins.Pending.Length > 0 || context.Outbox.HasUnwritten || _asks || _askedCommit > 0 || MayAcknowledge
         || ForwardedWaits.HasAnswers || CopyWait.NeedsFlush || Confirmations.NeedsFlush || Syncs.NeedsFlush
-        || Window.HasUnmarkedSlice;
+        || Window.HasUnmarkedSlice || KeptTransfers.NeedsFlush;
 
     /// <summary>False while no log, peer or subscriber could read a mutation.</summary>
     public bool HasReaders =>
@@ -173,6 +177,8 @@ internal sealed partial class MutationStream(
         Confirmations.Tick();
         Syncs.Tick();
         Receipts.Tick();
+        Kept.Tick();
+        KeptTransfers.Tick();
         if (_backlog.Added != _backlogCheck.Added)
             _backlogCheck = (_backlog.Added, context.ElapsedMs + BacklogQuietMs);
         else if (_backlog.IsLarge && context.ElapsedMs >= _backlogCheck.AtMs)
@@ -191,6 +197,7 @@ internal sealed partial class MutationStream(
         CopyWait.Flush();
         Confirmations.Flush();
         Syncs.Flush();
+        KeptTransfers.Flush();
         if (_asks)
             AskAcknowledgementsOf(context.Identity.Incarnation, _asksForClient ? 0 : Origins.Pending.Last);
         if (_askedCommit > 0)
@@ -281,6 +288,7 @@ internal sealed partial class MutationStream(
         Backfills.Clear();
         Window.Clear();
         Receipts.Clear();
+        KeptTransfers.OnDropped();
         _backlog = new Backlog(context.Settings.BacklogBytes);
     }
 

@@ -22,6 +22,7 @@ internal sealed class ReplicaRecovery(
 
     internal override void Take(LogItem item)
     {
+        NoteMissedReceipts(item);
         switch (item)
         {
             case MutationsItem mutations:
@@ -77,6 +78,20 @@ internal sealed class ReplicaRecovery(
             default:
                 RestoreLife(item);
                 break;
+        }
+    }
+
+    // A snapshot and a sync session bring the numbers of mutations without their receipts.
+    private void NoteMissedReceipts(LogItem item)
+    {
+        if (item is BeyondItem beyond)
+            stream.KeptTransfers.OnMissed(beyond.Origin, new(beyond.Last, beyond.Clock));
+        if (item is not CoveredItem covered)
+            return;
+        foreach (var (origin, mark) in covered.Vector)
+        {
+            if (mark.Number > stream.Origins.AppliedOf(origin))
+                stream.KeptTransfers.OnMissed(origin, mark);
         }
     }
 

@@ -32,7 +32,7 @@ public sealed partial class ClientWrites
         Scope = new(context, contents, stream);
         Account = new(context, contents, stream, Scope);
         Documents = new(context, contents, stream, this);
-        Receipts = new(context, stream);
+        Receipts = new(context, stream, Scope);
     }
 
     /// <summary>Changes parts of JSON documents.</summary>
@@ -67,7 +67,8 @@ public sealed partial class ClientWrites
     /// <summary>The clock of the last write that a boundary could drop.</summary>
     public ulong LastOrderedClock => _context.Reservation.LastOrdered;
 
-    internal bool MayStampOrExtend() => _context.Reservation.MayStampOrExtend();
+    /// <summary>Whether the clock reservation allows a write. If not, this extends it.</summary>
+    public bool MayStampOrExtend() => _context.Reservation.MayStampOrExtend();
 
     /// <summary>A version that no node will use again, above every version that this replica has seen.</summary>
     public VersionStamp NextStamp() => Scope.IsDrafting

@@ -1,3 +1,5 @@
+using KvStore.Core.Binary;
+
 namespace KvStore.Core.Replication.Writes;
 
 /// <summary>
@@ -8,23 +10,29 @@ public sealed class ReceiptStream
 {
     private readonly ReplicaContext _context;
     private readonly MutationStream _stream;
+    private readonly WriteScope _scope;
+    private readonly ByteWriter _buffer = new();
 
-    internal ReceiptStream(ReplicaContext context, MutationStream stream) => (_context, _stream) = (context, stream);
+    internal ReceiptStream(ReplicaContext context, MutationStream stream, WriteScope scope) =>
+        (_context, _stream, _scope) = (context, stream, scope);
 
-    /// <summary>The number of this replica's last mutation.</summary>
-    public long Last => Pending.Last;
+    /// <summary>The number of this replica's last mutation, or of the open draft's.</summary>
+    public long Last => _scope.LastMutation;
+
+    /// <inheritdoc cref="KeptReplies"/>
+    public KeptReplies Kept => _stream.Kept;
 
     private PendingMutations Pending => _stream.Origins.Pending;
 
     // As in WriteScope, earlier mutations must leave most of a message to the next transaction.
-    private bool IsMessageDue =>
-        Pending.Length >= _context.Settings.MessageBytes / 2 || Pending.HasFull || Pending.HasDocument;
+    private bool IsMessageDue => !_scope.IsDrafting
+        && (Pending.Length >= _context.Settings.MessageBytes / 2 || Pending.HasFull || Pending.HasDocument);
 
     /// <summary>A request begins to run. Its messages now end between its commands.</summary>
     public void Begin(IRunningRequest request)
     {
         EndCommand();
-        _stream.Request = request;
+        _stream.Request = _scope.IsDrafting ? null : request;
     }
 
     /// <summary>One of its commands has its reply.</summary>
@@ -44,6 +52,31 @@ public sealed class ReceiptStream
     /// <summary>Queues a receipt.</summary>
     public void Add(ReadOnlySpan<byte> receipt) =>
         Pending.Add(EntryRecord.OfReceipt(_context.Reservation.Stamp(), receipt));
+
+    /// <summary>Queues the receipt of a session, in the draft if one is open. Returns its clock.</summary>
+    public ulong Add(in SessionReceipt receipt, ReadOnlySpan<byte> replies)
+    {
+        _buffer.CutTo(0);
+        receipt.Write(_buffer, replies);
+        var stamp = _context.Reservation.Stamp();
+        if (_scope.IsDrafting)
+        {
+            _scope.Add(EntryRecord.OfReceipt(stamp with { Incarnation = _scope.DraftOrigin }, _buffer.Bytes));
+            return stamp.Clock;
+        }
+        var record = EntryRecord.OfReceipt(stamp, _buffer.Bytes);
+        Kept.Take(record);
+        if (!_stream.TrySkip())
+            Pending.Add(record);
+        return stamp.Clock;
+    }
+
+    /// <summary>What this replica's mutations say of a session; null if that is unknown.</summary>
+    public KeptSession? Find(UInt128 session)
+    {
+        _stream.KeptTransfers.Settle();
+        return Kept.Find(session);
+    }
 
     /// <summary>Notes a request that runs here, although a lost leader may have run it beyond its boundary.</summary>
     /// <param name="receipt">Any receipt of it.</param>

@@ -88,6 +88,9 @@ public sealed class WriteScope
     internal long GrownBytes =>
         MayRollBack || IsDrafting ? Math.Max(0, _contents.Keyspace.MemoryBytes - _memoryAtBegin) : 0;
 
+    /// <summary>Grows with each mutation, also in a draft.</summary>
+    internal long LastMutation => Pending.Last;
+
     private PendingMutations Pending => IsDrafting ? _drafted : _stream.Origins.Pending;
 
     // Such a draft cannot be proposed, so its further mutations are not kept.

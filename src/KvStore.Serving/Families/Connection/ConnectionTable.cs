@@ -1,6 +1,7 @@
 using KvStore.Commands.Execution;
 using KvStore.Serving.Families.Keys;
 using KvStore.Serving.Pipeline;
+using KvStore.Serving.Pipeline.Resuming;
 using static KvStore.Commands.Execution.CommandFlags;
 using static KvStore.Commands.Execution.KeyPositions;
 
@@ -11,6 +12,7 @@ internal static class ConnectionTable
 {
     private static readonly CommandGroup Group = CommandGroup.Connection;
     private const CommandFlags Handshake = NoScript | Always | Fast | NoAuth | AllowBusy;
+    private const CommandFlags Resuming = NoScript | NoMulti | Fast | Extension;
 
     public static CommandSpec[] Commands { get; } =
     [
@@ -75,6 +77,26 @@ internal static class ConnectionTable
             Reach = Reach.Session,
             Syntax = "[token [milliseconds]]",
             Summary = "Return a causal session token, or wait until this node has caught up with one",
+        },
+        new(Group, "kvresume", -2, Resuming | Write, NoKey, Resumption.Resume)
+        {
+            Traits = CommandTraits.Resumes | CommandTraits.NeedsNoPermission | CommandTraits.SkipsSelectedDatabase
+                | CommandTraits.EndsPause,
+            IsSecret = static (_, index) => index == 1,
+            Syntax = "id [first count]",
+            Summary = "Begin a session whose commands run once, or resume it with its unanswered commands",
+        },
+        new(Group, "kvack", 2, Resuming | Always, NoKey, Resumption.Acknowledge)
+        {
+            Traits = CommandTraits.Acknowledges | CommandTraits.NeedsNoPermission,
+            Syntax = "number",
+            Summary = "Confirm the replies to a session's commands before this one",
+        },
+        new(Group, "kvmarks", 2, Resuming | Always | AllowBusy, NoKey, Resumption.Mark)
+        {
+            Traits = CommandTraits.NeedsNoPermission,
+            Syntax = "marks",
+            Summary = "Have the next WATCH go on from its reply on an earlier connection",
         },
         new(Group, "client", -2, None, NoKey, ContainerCommands.Container)
         {

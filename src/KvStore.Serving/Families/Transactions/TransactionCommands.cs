@@ -46,13 +46,15 @@ internal static class TransactionCommands
         }
         context.Session.Transaction = null;
         var refusal = context.Authorization.RefusalOfTransaction(transaction);
-        var hasChanged = context.Connections.IsWatchBroken(context.Session);
+        var hasChanged = context.Connections.HasWatchedKeyChanged(context.Session);
         context.Connections.Unwatch(context.Session);
         if (refusal is not null)
             context.Reply.Error(Errors.Discarded(refusal));
         else if (transaction.IsAborted)
             context.Reply.Error("EXECABORT Transaction discarded because of previous errors."u8);
-        else if (hasChanged)
+        else if (hasChanged is null)
+            context.Reply.Error(Errors.WatchLost);
+        else if (hasChanged.Value)
             context.Reply.NullArray();
         else
             Execute(transaction, ref context);

@@ -1,4 +1,5 @@
 using KvStore.Commands.Execution;
+using KvStore.Core.Binary;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 using KvStore.Serving.Pipeline;
@@ -17,10 +18,12 @@ internal static class WatchCommands
             return;
         }
         var watch = context.Session.Watch ??= new Watch();
+        var marks = new ByteWriter((context.Count - 1) * KeyMark.Bytes);
         for (var i = 1; i < context.Count; i++)
         {
-            var exists = context.Keyspace.TypeOf(context[i]) != KeyType.None;
-            context.Watched.Add(watch, context.Session, context[i], exists);
+            var mark = KeyMark.Of(new StorageKey(context.Session.Database, context[i]).ToArray(), context.Replica.Data);
+            context.Watched.Add(watch, context.Session, context[i], exists: mark.Type != KeyType.None);
+            mark.Write(marks);
         }
         if (watch.Bytes > context.InitialLimits.MaxTransactionBytes)
         {
@@ -28,7 +31,7 @@ internal static class WatchCommands
             context.Reply.Error(RequestError.WatchTooLong(watch.Bytes, context.InitialLimits).Message);
             return;
         }
-        context.Reply.Ok();
+        context.Session.AnswerWatch(context.Arguments, marks.Bytes, context.Reply);
     }
 
     public static void Unwatch(ref CommandContext context)

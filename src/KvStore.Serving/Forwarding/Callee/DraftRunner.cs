@@ -70,7 +70,7 @@ internal sealed class DraftRunner(
         var hasDefined = replica.Definitions.Current != definitions;
         if (hasDefined)
             AddDefinitions(session, request, definitions);
-        if (outcome is null || !request.MayWrite)
+        if (outcome is null || !request.MayWrite || session.Session.Numbering is not null)
             return;
 
         // The first attempt may still arrive, and must not write where this one has found nothing to do.

@@ -156,6 +156,13 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
                 all.Reader.ReadTracking(ref from, session!.Session);
                 Send(FrameKind.Track, id);
                 break;
+            case FrameKind.Watch:
+                session?.CarriedWatch = from.Rest().ToArray();
+                break;
+            case FrameKind.Numbers when session is not null:
+                all.Bindings.ReadNumbers(ref from, session.Session);
+                session.HasNumbers = true;
+                break;
             case FrameKind.Cancel:
                 session?.Cancel((Cancellation)from.Byte());
                 break;
@@ -198,7 +205,8 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
     {
         if (!IsOpen(session))
             return;
-        if (outcome < RunOutcome.InDoubt && session.Session.Remote!.Trace is { Calls: [_, ..] calls })
+        if (outcome is not (RunOutcome.InDoubt or RunOutcome.Failed)
+            && session.Session.Remote!.Trace is { Calls: [_, ..] calls })
         {
             RequestFormat.WriteCalls(transport.BeginFrame(FrameKind.ScriptCalls, session.Id), calls);
             transport.EndFrame(link);

@@ -4,6 +4,7 @@ using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Serving.Forwarding.Links;
 using KvStore.Serving.Pipeline.Blocking;
+using KvStore.Serving.Pipeline.Resuming;
 using KvStore.Serving.Pipeline.Waits;
 using KvStore.Serving.Views;
 
@@ -32,6 +33,8 @@ internal sealed class IncomingLinks(
     private readonly Dictionary<IncarnationId, long> _lastLinks = [];
     private readonly List<IncomingLink> _waiting = [];
     private (long Changes, long Number, long AtMs) _confirmed;
+
+    public required Bindings Bindings { get; init; }
 
     public Action<RemoteSession> Run { get; set; } = null!;
 

@@ -105,8 +105,9 @@ internal sealed class Receipts
         for (var records = message.Records.Span; !records.IsEmpty;)
         {
             var record = EntryRecord.Read(ref records, message.Origin);
-            // Definitions and decisions on the registry have no caller.
-            if (record.Kind == RecordKind.Receipt && !DefinitionRecord.Begins(record.Value))
+            // Definitions, decisions on the registry and resumable sessions have no caller.
+            var isOfOthers = DefinitionRecord.Begins(record.Value) || SessionReceipt.Begins(record.Value);
+            if (record.Kind == RecordKind.Receipt && !isOfOthers)
                 Read(record.Value, message.Last);
         }
 

@@ -2,6 +2,7 @@ using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Core;
+using KvStore.Core.Binary;
 using KvStore.Core.Flow;
 using KvStore.Core.Replication.Consensus;
 using KvStore.Core.Replication.Consistency;
@@ -65,6 +66,12 @@ public sealed class RemoteSession : IRemoteSession
     /// <summary>Its current request; null between a reply and the next.</summary>
     internal Request? Request { get; private set; }
 
+    /// <summary>The <see cref="FrameKind.Watch"/> before that request; null for none.</summary>
+    internal byte[]? CarriedWatch { get; set; }
+
+    /// <summary>True if a <see cref="FrameKind.Numbers"/> has come before it.</summary>
+    internal bool HasNumbers { get; set; }
+
     /// <summary>True once the store has been given that request.</summary>
     internal bool HasStarted { get; set; }
 
@@ -110,6 +117,8 @@ public sealed class RemoteSession : IRemoteSession
 
     bool IRemoteSession.IsPastFirstCommand => Commands.Next > 1;
 
+    bool IRemoteSession.WantsMarks => CarriedWatch is not null;
+
     bool IRemoteSession.HasStopped => _stoppedAs is not null;
 
     Doubt? IRemoteSession.Doubt { get; set; }
@@ -140,6 +149,8 @@ public sealed class RemoteSession : IRemoteSession
         else
             _stoppedAs = needsLeader ? RunOutcome.NeedsLeader : RunOutcome.Ran;
     }
+
+    void IRemoteSession.StopUnbound() => _stoppedAs = RunOutcome.Unbound;
 
     void IRemoteSession.Invalidate(IReadOnlyList<byte[]>? keys) => _link.Invalidate(this, keys);
 
@@ -174,14 +185,24 @@ public sealed class RemoteSession : IRemoteSession
     {
         (Request, Session.IsGone, Definitions) = (request, false, null);
         _receipts.Reset();
+        (Session.Numbering, HasNumbers) = (HasNumbers ? Session.Numbering : null, false);
 
         // A watch that began in another session, or has ended here, has missed changes. The keys that this session
         // has may be those of an earlier watch, and must not count as slots of the transaction.
-        var isBroken = request.Watch != _watchNumber || Session.Watch is null;
-        if (request.Watch == 0 || isBroken)
+        var hasGap = request.Watch != 0 && (request.Watch != _watchNumber || Session.Watch is null);
+        if (request.Watch == 0 || hasGap)
             _connections.Unwatch(Session);
-        if (request.Watch != 0 && isBroken)
-            Session.BreakWatch();
+        if (hasGap)
+            Session.Watch = new() { HasGap = true };
+        if (CarriedWatch is { Length: > 0 })
+        {
+            var from = new ByteReader(CarriedWatch, "watch of a request");
+            (Session.Watch ??= new()).Read(ref from);
+        }
+        else if (Session is { Transaction: not null, Watch.HasGap: true })
+        {
+            Session.LoseWatch();
+        }
     }
 
     /// <summary>Runs its batch in a draft. Returns null if the command is blocked.</summary>
@@ -238,14 +259,14 @@ public sealed class RemoteSession : IRemoteSession
     {
         if (Request is not { } request || _isBlocked)
             throw new CorruptStateException("A remote session was answered without a request, or while it was queued.");
-        if (Commands.BeginsWith(CommandFlags.Watches) && Commands.Output.Written is [(byte)'+', ..])
+        if (Commands.BeginsWith(CommandFlags.Watches) && Commands.Output.Written is [not (byte)'-', ..])
             _watchNumber = request.Number;
         _link.Reply(this, outcome, _replies);
         _lastReplyBytes = ReplyBytes;
         Session.EndWait()?.EndTurn();
         Session.Command = default;
 
-        Session.Remote!.Trace = null;
+        (Session.Remote!.Trace, CarriedWatch) = (null, null);
         Commands.Output.Clear();
         Commands.Reset();
         _replies.Clear();

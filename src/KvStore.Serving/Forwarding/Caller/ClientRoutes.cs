@@ -140,7 +140,7 @@ internal sealed class ClientRoutes(
         if (handle.Outcome is null || handle.IsClosed)
             throw new CorruptStateException("A request was sent to a remote session that is busy or closed.");
         (handle.Outcome, handle.Unrepeatable, handle.IsBarrier, handle.IsWithdrawn) = (null, 0, isBarrier, false);
-        (handle.Ticks, handle.HasScript) = (0, false);
+        (handle.Ticks, handle.HasScript, handle.IsNumbered) = (0, false, false);
         handle.Items.Clear();
         handle.MayRepeat.Clear();
         // The next read must not show an earlier state than this request does.
@@ -168,6 +168,8 @@ internal sealed class ClientRoutes(
     public void OnEnded(SessionHandle handle, RunOutcome outcome)
     {
         SetBlocked(handle, 0);
+        if (handle.IsNumbered)
+            EndNumbered(handle, outcome);
         handle.Charge.Credit?.Add(-handle.Charge.Bytes);
         handle.Charge = default;
         (handle.Outcome, handle.Request, handle.Repeats) = (outcome, null, 0);
@@ -202,7 +204,7 @@ internal sealed class ClientRoutes(
     /// <summary>Lets a pop go to the next leader, which runs it only if it can dispel the doubt.</summary>
     public void OnLostWhileBlocked(SessionHandle handle, Doubt doubt)
     {
-        if (session.Continuation is not BlockedClient client)
+        if (handle.IsNumbered || session.Continuation is not BlockedClient client)
             return;
         (client.Doubt, handle.Unrepeatable) = (doubt, 0);
         replica.Leadership.Forwards.OrphanedWaiters++;
@@ -251,5 +253,15 @@ internal sealed class ClientRoutes(
             if (handle.Outcome is null)
                 OnEnded(handle, RunOutcome.Lost);
         }
+    }
+
+    private void EndNumbered(SessionHandle handle, RunOutcome outcome)
+    {
+        var numbering = session.Numbering!;
+        numbering.IsUnbound |= outcome == RunOutcome.Unbound;
+        // The next attempt would be too long again.
+        var isFinal = outcome == RunOutcome.Failed && handle.Replies[^1].Span.StartsWith("-ERR the writes exceed"u8);
+        var isLost = outcome == RunOutcome.Lost ? handle.Unrepeatable > 0 : outcome == RunOutcome.Failed;
+        numbering.HasLostRequest |= isLost && !isFinal;
     }
 }

@@ -55,7 +55,7 @@ internal sealed partial class OutgoingLink
         for (var replies = from.Rest(); !replies.IsEmpty;)
             handle.Replies.Add(RespValues.Take(ref replies));
         var lacksItsError = outcome == RunOutcome.Failed && handle.Replies.Count == 0;
-        if (outcome > RunOutcome.Failed || lacksItsError)
+        if (outcome > RunOutcome.Unbound || lacksItsError)
             throw from.Malformed("an unknown outcome");
         if (outcome == RunOutcome.Closed)
             nodes.AvoidClosed(Node);

@@ -56,9 +56,9 @@ internal sealed partial class OutgoingLink(
     /// <summary>When the last reply came, on the replica's monotonic clock.</summary>
     public long UsedAtMs { get; private set; } = replica.ElapsedMs;
 
-    /// <summary>True if a session watches or tracks keys, which would end with the link.</summary>
+    /// <summary>True if a session watches or tracks keys, or can be resumed, which would end with the link.</summary>
     public bool HasState => _handles.Values.Any(static handle =>
-        handle.TracksKeys || handle.Client.Session.Watch is { RemoteNumber: > 0 });
+        handle.TracksKeys || handle.Client.Session is { Watch.RemoteNumber: > 0 } or { Numbering: not null });
 
     public bool IsIdle => _givenUp.Count == 0 && _handles.Values.All(static handle => handle.Outcome is not null);
 

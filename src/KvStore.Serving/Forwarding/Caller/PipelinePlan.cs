@@ -104,6 +104,9 @@ internal sealed class PipelinePlan(
         // CLIENT PAUSE does not hold a connection whose command has begun.
         if (session.Continuation is not null)
             return false;
+        // The next commands may have run already.
+        if (session.Numbering is { Replay.HasKeptReplies: true })
+            return false;
         // CLIENT CACHING is for one command.
         if (session.Tracking is { HasCachingFlag: true })
             return false;

@@ -5,6 +5,7 @@ using KvStore.Serving.Forwarding.Caller.Splitting;
 using KvStore.Serving.Forwarding.Links;
 using KvStore.Serving.Pipeline;
 using KvStore.Serving.Pipeline.Blocking;
+using KvStore.Serving.Pipeline.Resuming;
 using KvStore.Serving.Sessions;
 using KvStore.Serving.Users;
 using KvStore.Serving.Views;
@@ -105,8 +106,14 @@ internal sealed class ReplyRelay(
         // Only this node knows whether the command is part of a pipeline.
         if (IsSlotMoving(reply))
             return Verdict.Refuse(Errors.SlotMoving, spec.Role);
+        if (answer.IsJournaled)
+            session.Numbering?.OnJournaledElsewhere();
         if (spec.Role == TransactionRole.Executes)
             RelayTransaction(answer, ref context);
+        else if (spec.Has(CommandFlags.Watches))
+            RelayWatch(reply, client, in context);
+        else if (spec.Has(CommandTraits.Resumes) && !RespValues.IsError(reply))
+            Resumption.Take(RespValues.BytesOf(reply), binding: null, in context);
         else
             context.Reply.Relay(reply.Span);
 
@@ -115,8 +122,6 @@ internal sealed class ReplyRelay(
         queue?.Add(spec, context.Arguments, bytes: 0);
         if (spec.Role == TransactionRole.Begins)
             session.Transaction = new Transaction();
-        if (spec.Has(CommandFlags.Watches))
-            NoteWatch(reply, client, in context);
 
         if (ranHere)
             context.Reply.ForgetError();
@@ -129,18 +134,28 @@ internal sealed class ReplyRelay(
         return Verdict.Answered;
     }
 
-    private static void NoteWatch(ReadOnlyMemory<byte> reply, ClientRoutes client, ref readonly CommandContext context)
+    private static void RelayWatch(ReadOnlyMemory<byte> reply, ClientRoutes client, ref readonly CommandContext context)
     {
         var session = context.Session;
         // A client that has not read this error must not commit its transaction unguarded.
         if (reply.Span.StartsWith("-NOQUORUM"u8))
-            session.BreakWatch();
+            session.LoseWatch();
         if (RespValues.IsError(reply))
+        {
+            context.Reply.Relay(reply.Span);
             return;
+        }
         var watch = session.Watch ??= new Watch();
         for (var i = 1; i < context.Count; i++)
             watch.RemoteKeys.Add(new StorageKey(session.Database, context[i]).ToArray());
         watch.RemoteNumber = client.Requests;
+        if (reply.Span is [(byte)'$', ..])
+        {
+            session.AnswerWatch(context.Arguments, RespValues.BytesOf(reply), context.Reply);
+            return;
+        }
+        watch.LacksMarks = true;
+        context.Reply.Ok();
     }
 
     // Tells the indexes, monitors and statistics of this node.

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Binary;
+using KvStore.Core.Replication;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
@@ -11,13 +12,14 @@ using KvStore.Serving.Forwarding.Links;
 using KvStore.Serving.Pipeline;
 using KvStore.Serving.Pipeline.Blocking;
 using KvStore.Serving.Pipeline.Routing;
+using KvStore.Serving.Pipeline.Resuming;
 using KvStore.Serving.Sessions;
 
 namespace KvStore.Serving.Forwarding.Caller;
 
 /// <summary>Writes requests in <see cref="RequestFormat"/>, one at a time.</summary>
 internal sealed partial class RequestWriter(
-    LinkTransport transport, LocalTracking reads, RouteFinder routes, TimeProvider time)
+    Replica replica, LinkTransport transport, LocalTracking reads, RouteFinder routes, TimeProvider time)
 {
     private readonly List<(CommandSpec Spec, RequestArguments Arguments)> _tracked = [];
     private SessionHandle _handle = null!;
@@ -44,6 +46,9 @@ internal sealed partial class RequestWriter(
             reads.Hold(handle, in context);
         WriteClient(handle);
         WriteTracking(handle, isLate: true);
+        handle.UsesWatch = context.Spec.Has(CommandFlags.Watches) || context.Spec.Role == TransactionRole.Executes;
+        WriteWatch(handle);
+        WriteNumbers(handle);
 
         var doubt = (session.Continuation as BlockedClient)?.Doubt;
         var flags = FlagsOf(handle, in context)
@@ -142,7 +147,7 @@ internal sealed partial class RequestWriter(
             request[RequestFormat.LevelAt] = (byte)level;
             var writes = _handle.Unrepeatable > 0;
             request[RequestFormat.MayWriteAt] = Convert.ToByte(writes);
-            _handle.Request = writes ? request.ToArray() : null;
+            _handle.Request = writes && !_handle.IsNumbered ? request.ToArray() : null;
         }
 
         transport.EndFrame(_handle.Link.Link);
@@ -159,6 +164,7 @@ internal sealed partial class RequestWriter(
     {
         WriteClient(handle);
         WriteTracking(handle, isLate: true);
+        WriteWatch(handle);
         var request = handle.Request.AsSpan();
         request[RequestFormat.IsRepeatAt] = 1;
         BinaryPrimitives.WriteInt64LittleEndian(request[RequestFormat.SinceAt..], handle.Since ??= 0);
@@ -203,6 +209,31 @@ internal sealed partial class RequestWriter(
             foreach (var prefix in tracking.Prefixes)
                 to.Block(prefix);
         }
+        transport.EndFrame(handle.Link.Link);
+    }
+
+    /// <summary>Whether any node can check a watch by its marks.</summary>
+    public bool CanCarry(Watch? watch) =>
+        replica.Upgrades.Active >= ProtocolVersion.Terms && watch is not { LacksMarks: true };
+
+    private void WriteWatch(SessionHandle handle)
+    {
+        var session = handle.Client.Session;
+        if (!handle.UsesWatch || !CanCarry(session.Watch) || session is { Transaction: not null, Watch: null })
+            return;
+        var to = transport.BeginFrame(FrameKind.Watch, handle.Id);
+        if (session.Transaction is not null)
+            session.Watch!.Write(to);
+        transport.EndFrame(handle.Link.Link);
+    }
+
+    // Such a request is never repeated. Its client resumes instead.
+    private void WriteNumbers(SessionHandle handle)
+    {
+        if (handle is not { IsForLeader: true, Client.Session.Numbering: { } numbering })
+            return;
+        handle.IsNumbered = true;
+        Bindings.WriteNumbers(transport.BeginFrame(FrameKind.Numbers, handle.Id), numbering);
         transport.EndFrame(handle.Link.Link);
     }
 

@@ -197,7 +197,7 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
     {
         // A client that has not read this error must not commit its transaction unguarded.
         if (context.Spec.Has(CommandFlags.Watches))
-            context.Session.BreakWatch();
+            context.Session.LoseWatch();
         if (error.StartsWith(Errors.NoLeader, StringComparison.Ordinal) || Errors.IsOfMinority(error))
             replica.Leadership.Forwards.Failed++;
         else if (!error.StartsWith("NOQUORUM", StringComparison.Ordinal))

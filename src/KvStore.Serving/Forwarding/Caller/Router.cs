@@ -124,12 +124,13 @@ internal sealed class Router(
         var (spec, session, client) = (context.Spec, context.Session, targets.RoutesOf(context.Session));
         var isTransaction = spec.Role == TransactionRole.Executes;
 
-        // A watch on this node does not see all writes on that one.
-        var mustAbort = isTransaction && session.Watch is { Keys.Count: > 0 } or { IsBroken: true };
-        if (mustAbort && targets.SessionAt(group, target, client) is not null)
+        if (isTransaction && session.Watch is { } watch && MustAbort(watch))
         {
             context.Connections.Discard(session);
-            context.Reply.NullArray();
+            if (watch.IsBroken)
+                context.Reply.NullArray();
+            else
+                context.Reply.Error(Errors.WatchLost);
             return Verdict.Answered;
         }
 
@@ -157,6 +158,10 @@ internal sealed class Router(
         context.Suspend(spec.Has(CommandFlags.Blocking) ? Block(handle, in context) : client);
         return Verdict.Wait;
     }
+
+    // Without marks, only a remote session that has observed all the keys can tell.
+    private bool MustAbort(Watch watch) => watch.IsBroken || watch.IsLost
+        || (!writer.CanCarry(watch) && (watch.Keys.Count > 0 || watch.HasGap));
 
     private BlockedClient Block(SessionHandle handle, ref readonly CommandContext context)
     {

@@ -75,6 +75,12 @@ internal sealed partial class SessionHandle(ClientRoutes client, Target target)
     /// <summary>True if it has no command of the client, and fetches the leader's position.</summary>
     public bool IsBarrier { get; set; }
 
+    /// <summary>True if its request begins with WATCH or EXEC.</summary>
+    public bool UsesWatch { get; set; }
+
+    /// <summary>True if the callee keeps the replies to its request, for a client that may resume.</summary>
+    public bool IsNumbered { get; set; }
+
     /// <summary>The ticks that its request has been in flight.</summary>
     public int Ticks { get; set; }
 

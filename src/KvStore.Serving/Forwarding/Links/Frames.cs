@@ -52,6 +52,15 @@ internal enum FrameKind : byte
     /// request has written. Without it, the connection gets needless invalidations.
     /// </summary>
     Written,
+
+    /// <summary>
+    /// To the callee, before a request with WATCH: answer with the marks. Before one with EXEC, the connection's watch
+    /// follows. Since protocol 21.
+    /// </summary>
+    Watch,
+
+    /// <summary>To the callee, before a request of a resumable session: its numbers. Since protocol 21.</summary>
+    Numbers,
 }
 
 /// <summary>How a request ended. Unless it was <see cref="Lost"/>, the commands without a reply have not run.</summary>
@@ -74,6 +83,9 @@ internal enum RunOutcome : byte
 
     /// <summary>The last reply is an error that stands for all remaining commands. The session has ended.</summary>
     Failed,
+
+    /// <summary>The next command may write, and the callee does not hold the client's resumable session.</summary>
+    Unbound,
 
     /// <summary>The link was lost, so any of the commands may have run. Never sent.</summary>
     Lost,

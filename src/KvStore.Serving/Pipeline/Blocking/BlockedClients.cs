@@ -100,6 +100,9 @@ public sealed class BlockedClients
         // Once withdrawn, these pass admission again.
         foreach (var client in InOrder(static client => client is { HasOutdatedRules: true, End: WaitEnd.None }))
             End(client, WaitEnd.None);
+        foreach (var client in InOrder(static client => client.Waiter is { NeedsLeader: true }
+            && client.Session.Numbering is { Binding.IsOver: true }))
+            End(client, WaitEnd.None);
     }
 
     /// <summary>Why a command must not wait any longer. A timeout would hide a doubt, so it waits for that.</summary>

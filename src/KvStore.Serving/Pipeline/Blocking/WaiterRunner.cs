@@ -2,6 +2,7 @@ using KvStore.Commands.Execution;
 using KvStore.Core.Replication;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Pipeline.Resuming;
 using KvStore.Serving.Views;
 
 namespace KvStore.Serving.Pipeline.Blocking;
@@ -17,6 +18,7 @@ internal sealed class WaiterRunner(
     BlockedClients blocked,
     Authorization authorization,
     Placement placement,
+    Bindings bindings,
     RequestLimits limits)
 {
     private readonly Replica _replica = views.Replica;
@@ -122,8 +124,9 @@ internal sealed class WaiterRunner(
     private void Try(Waiter waiter, ReadOnlySpan<byte> key)
     {
         var spec = (CommandSpec)waiter.Command;
+        var isUnbound = spec.MayWrite && waiter.Session.IsResumable && !bindings.MayWrite(waiter.Session);
         // The destination of a BLMOVE may have moved away without the key that it waits on.
-        if (!placement.RunsHere(spec, waiter.Arguments, waiter.Session))
+        if (isUnbound || !placement.RunsHere(spec, waiter.Arguments, waiter.Session))
         {
             waiter.Evict();
             return;
@@ -135,7 +138,7 @@ internal sealed class WaiterRunner(
         {
             var context = executor.ContextFor(waiter.Session, Reply) with { Spec = spec };
             context.Point(ArgumentsFor(waiter, key));
-            var receipts = waiter.Session.Remote?.Receipts;
+            var receipts = waiter.Session.Receipts;
             receipts?.BeginRun();
             CallAtItsLevel(waiter, ref context);
             receipts?.EndServing(_output.Written);

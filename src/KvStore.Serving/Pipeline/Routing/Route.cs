@@ -62,6 +62,9 @@ internal readonly partial record struct Route(Destination Destination, Consisten
     public static ConsistencyLevel LevelOf<T>(T call)
         where T : IRouteFacts
     {
+        // A draft's receipts are not kept yet, so it waits for the open round instead of joining one.
+        if (call.Spec.Has(CommandTraits.Resumes))
+            return ConsistencyLevel.Leader;
         var level = LevelsNow(call).Of(call.Kind);
         if (level != ConsistencyLevel.One)
             return level;

@@ -1,19 +1,21 @@
 using System.Net.Sockets;
 using Microsoft.Win32.SafeHandles;
 
-namespace KvStore.Node.Gateway;
+namespace KvStore;
 
-/// <summary>Creates the file of the gateway's Unix socket. .NET deletes it when the socket is disposed of.</summary>
+/// <summary>Creates the file of a Unix socket. .NET deletes it when the socket is disposed of.</summary>
 internal static class SocketFile
 {
     // The errno with which open(2) refuses a socket: ENXIO on Linux, EOPNOTSUPP on macOS.
     private static readonly int CannotOpenSocket = OperatingSystem.IsLinux() ? 6 : 102;
 
     /// <summary>Listens at the path. Replaces a socket that a killed process has left, and no other file.</summary>
+    /// <param name="path">The path.</param>
+    /// <param name="mode">The file's mode; none to leave it to the umask.</param>
+    /// <param name="failure">How an error begins.</param>
     /// <exception cref="IOException">The path is in use, or cannot be created.</exception>
-    public static Socket Listen(UnixSocketSettings settings)
+    public static Socket Listen(string path, UnixFileMode mode, string failure)
     {
-        var (path, mode) = settings;
         var socket = Create();
         try
         {
@@ -36,7 +38,7 @@ internal static class SocketFile
             socket.Dispose();
             // The host recognises a failed bind by this cause.
             throw new IOException(
-                $"The gateway cannot listen on {path} (kv.gateway.unix-socket): {error.Message.TrimEnd('.')}.",
+                $"{failure}: {error.Message.TrimEnd('.')}.",
                 new SocketException((int)SocketError.AddressNotAvailable, error.Message));
         }
     }

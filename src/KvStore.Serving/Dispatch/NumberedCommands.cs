@@ -1,0 +1,259 @@
+using System.Buffers.Binary;
+using System.IO.Hashing;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
+using KvStore.Protocol.Resp;
+using KvStore.Serving.Forwarding.Links;
+using KvStore.Serving.Pipeline;
+using KvStore.Serving.Pipeline.Resuming;
+using KvStore.Serving.Sessions;
+
+namespace KvStore.Serving.Dispatch;
+
+// Resumable sessions. A client that loses its connection sends its unanswered commands again, at any node, and each
+// runs once. This is RIFL (Lee and others, 2015). docs/reference/protocol.md has the client's side.
+//
+// 1. KVRESUME runs on the leader, which binds the session to that connection (Resumption). Both ends number the
+//    commands that follow.
+// 2. Each reply goes into a journal until the client acknowledges it. When a command writes, the journal becomes a
+//    receipt among that command's mutations (Binding). So whoever has a write also has the replies up to it. A follower
+//    sends its journal along with each request.
+// 3. Every replica keeps the last receipts of each session (KeptReplies). A leader has all committed mutations, and so
+//    knows which commands have run. If it has missed or dropped receipts, it says that it does not know.
+// 4. The next KVRESUME ends the old binding, and so does a new term. A command writes only under its binding, so a late
+//    first attempt cannot run. No node repeats such a command: it ends the connection, and the client resumes.
+// 5. The client's new node answers the commands that have run from the receipts, and runs the rest.
+
+/// <summary>What the dispatcher does before and after a command of a resumable session.</summary>
+internal sealed class NumberedCommands(Bindings bindings)
+{
+    /// <summary>A longer reply to a read is kept as its hash, since a write replicates the reads before it.</summary>
+    private const int MaxReadBytes = 4096;
+
+    /// <summary>Takes the acknowledgements out of a new batch. They have neither a number nor a reply.</summary>
+    public static void TakeAcknowledgements(CommandBatch batch, ClientSession session)
+    {
+        var kept = 0;
+        for (var at = 0; at < batch.Count; at++)
+        {
+            if (batch[at] is { ArgumentCount: 2, Command: CommandSpec spec } && spec.Has(CommandTraits.Acknowledges)
+                && AsciiInteger.TryParse(batch.Argument(at, 1), out var number))
+                Acknowledge(session, number);
+            else
+                batch.Move(at, kept++);
+        }
+        batch.Truncate(kept);
+    }
+
+    /// <summary>Answers a command that must not run, because it may have run before.</summary>
+    public static bool TryAnswer(CommandBatch batch, CommandSpec command, ref CommandContext context)
+    {
+        var session = context.Session;
+        if (session.Numbering!.HasLostRequest)
+            return End(ref context, Errors.Resume(Errors.LeaderLost));
+        // One that has begun has passed this already.
+        if (session.Numbering.Replay is not { } replay || session.Command.IsResumed
+            || session.Routes is { HasReplies: true } || command.Resolve(context.Arguments) is not { } spec)
+            return false;
+        if (session.Transaction is not null && spec.Role == TransactionRole.Queued)
+            return false;
+        switch (replay.Read(out var bytes))
+        {
+            case KeptAs.Reply when spec.Has(CommandFlags.Watches) && bytes is [(byte)'$', ..]:
+                session.EarlierMarks = RespValues.BytesOf(bytes.ToArray()).ToArray();
+                return false;
+            case KeptAs.Reply when spec.Role != TransactionRole.Executes || AllQueued(session, IsOnlyOfData):
+                return Answer(spec, bytes, ref context);
+            case KeptAs.Reply or KeptAs.Lost when KindOf(spec) != KeptAs.Nothing:
+            case null when MayHaveRun(spec, replay, batch, session):
+                return Answer(spec, [], ref context);
+            default:
+                return false;
+        }
+    }
+
+    /// <summary>Whether the current command may write in the leader's order.</summary>
+    public static bool NeedsBinding(ref readonly CommandContext context)
+    {
+        var spec = context.Spec;
+        if (!spec.MayWrite || spec.Has(CommandTraits.Resumes))
+            return false;
+        return spec.KindOf(context.Arguments, context.Session).MayWrite();
+    }
+
+    /// <summary>Ends a command that is about to write without a binding; false if it may run.</summary>
+    public bool TryStopWrite(ref CommandContext context)
+    {
+        var session = context.Session;
+        if (bindings.MayWrite(session))
+            return false;
+        if (session.Remote is not { } remote)
+            return End(ref context, Errors.Renew(Errors.Unbound));
+        remote.StopUnbound();
+        return context.IsSuspended = true;
+    }
+
+    /// <summary>Ends the connection for a refusal that another node or leader may not give; false for others.</summary>
+    public static bool TryEnd(Verdict refusal, ref CommandContext context)
+    {
+        var (session, error) = (context.Session, refusal.Error!);
+        if (session.Remote is not null)
+            return false;
+        if (Errors.IsOfUnknownOutcome(error))
+            return End(ref context, Errors.Resume(error));
+        if (!refusal.IsNodeClosed && !Errors.IsOfMissingLeader(error))
+            return false;
+        return End(ref context, session.Routes is { HasReplies: true } ? Errors.Resume(error) : Errors.Renew(error));
+    }
+
+    /// <summary>Journals the reply of the batch's current command.</summary>
+    public static void EndCommand(CommandBatch batch, ClientSession session, Numbering numbering)
+    {
+        ref readonly var request = ref batch[batch.Next - 1];
+        var spec = (request.Command as CommandSpec)?.Resolve(batch.ArgumentsOf(in request));
+        // The client has not counted that of a session which has just begun.
+        if (spec is not null && spec.Has(CommandTraits.Resumes) && !batch.Reply.HasError)
+        {
+            // Its client must await this reply, or a late KVRESUME would bring late commands.
+            session.Closing |= batch.Next < batch.Count;
+            return;
+        }
+        if (spec is null || (session.Transaction is not null && spec.Role == TransactionRole.Queued))
+            numbering.Journal.Add(numbering.Number, KeptAs.Nothing);
+        else if (!session.Closing || numbering.Binding is { HasWritten: true })
+            Journal(spec, batch, numbering);
+        if (numbering.Replay is { } replay)
+            EndReplayed(batch, replay, numbering);
+        numbering.Binding?.EndCommand(numbering.Number);
+        numbering.Number++;
+    }
+
+    private static void Acknowledge(ClientSession session, long number)
+    {
+        if (number >= 0)
+            session.Numbering?.Acknowledge(number);
+        else
+            session.Numbering = null;
+    }
+
+    private static void Journal(CommandSpec spec, CommandBatch batch, Numbering numbering)
+    {
+        var reply = batch.Output.Written[^batch.Reply.WrittenBytes..];
+        var (kind, number) = (KindOf(spec), numbering.Number);
+        if (number < numbering.Journal.End)
+            return;
+        if (kind != KeptAs.Reply)
+        {
+            numbering.Journal.Add(number, kind);
+        }
+        else if (reply.Length > MaxReadBytes && MayGiveSameReply(spec, batch))
+        {
+            Span<byte> hash = stackalloc byte[ReplyJournal.HashBytes];
+            XxHash3.Hash(reply, hash);
+            numbering.Journal.Add(number, KeptAs.Hash, hash);
+        }
+        else
+        {
+            numbering.Journal.Add(number, KeptAs.Reply, reply);
+        }
+    }
+
+    // Not if its own pipeline changes the key, as with LRANGE and LTRIM.
+    private static bool MayGiveSameReply(CommandSpec spec, CommandBatch batch)
+    {
+        if (!spec.Has(CommandFlags.ReadOnly) || spec.Has(CommandFlags.Blocking))
+            return false;
+        if (spec.MayUseSeveralKeys || batch[batch.Next - 1].ArgumentCount <= spec.Keys.First)
+            return !batch.HasWritesAhead;
+        var key = batch.Argument(batch.Next - 1, spec.Keys.First);
+        for (var at = batch.Next; at < batch.Count; at++)
+        {
+            for (var i = 1; batch[at].Command is { MayWrite: true } && i < batch[at].ArgumentCount; i++)
+            {
+                if (batch.Argument(at, i).SequenceEqual(key))
+                    return false;
+            }
+        }
+        return true;
+    }
+
+    private static void EndReplayed(CommandBatch batch, Replay replay, Numbering numbering)
+    {
+        var reply = batch.Output.Written[^batch.Reply.WrittenBytes..];
+        var isEnding = reply.StartsWith("-RESUME "u8) || reply.StartsWith("-RENEW "u8);
+        if (replay.Read(out var hash) == KeptAs.Hash && !isEnding
+            && XxHash3.HashToUInt64(reply) != BinaryPrimitives.ReadUInt64BigEndian(hash))
+        {
+            batch.Reply.Rollback();
+            batch.Reply.Error(Errors.ReplyLost);
+        }
+        if (!replay.MoveNext())
+            numbering.Replay = null;
+    }
+
+    private static KeptAs KindOf(CommandSpec spec)
+    {
+        // An operator's reply may have a secret, which must stay out of the log.
+        if (spec.Has(CommandFlags.Admin) && !spec.Has(CommandTraits.Status))
+            return KeptAs.Lost;
+        var usesData = spec.MayWrite || spec.Has(CommandFlags.ReadOnly | CommandFlags.Watches | CommandFlags.Defines)
+            || spec.Has(CommandTraits.Publishes | CommandTraits.RunsWithData);
+        return usesData ? KeptAs.Reply : KeptAs.Nothing;
+    }
+
+    // For a command without a receipt.
+    private static bool MayHaveRun(CommandSpec spec, Replay replay, CommandBatch batch, ClientSession session)
+    {
+        if (LeavesNoReceipt(spec))
+            return true;
+        if (spec.Role == TransactionRole.Executes && !AllQueued(session, static queued => !LeavesNoReceipt(queued)))
+            return true;
+        if (replay.IsKnown || KindOf(spec) == KeptAs.Nothing)
+            return false;
+        // A read must not see a later write of its pipeline.
+        return spec.MayWrite || batch.HasWritesAhead || replay.Count > batch.Count - batch.Next + 1;
+    }
+
+    private static bool LeavesNoReceipt(CommandSpec spec) =>
+        KindOf(spec) == KeptAs.Lost || spec.Has(CommandFlags.Defines);
+
+    // Its reply is whole on the leader, and it changes nothing on the client's node.
+    private static bool IsOnlyOfData(CommandSpec spec) =>
+        RequestFormat.RunsRemotely(spec) && !spec.Has(CommandTraits.Selects) && !LeavesNoReceipt(spec);
+
+    private static bool AllQueued(ClientSession session, Func<CommandSpec, bool> holds)
+    {
+        foreach (ref readonly var queued in session.Transaction is { } transaction ? transaction.Commands : [])
+        {
+            if (!holds((CommandSpec)queued.Command))
+                return false;
+        }
+        return true;
+    }
+
+    // An empty reply is a lost one.
+    private static bool Answer(CommandSpec spec, ReadOnlySpan<byte> reply, ref CommandContext context)
+    {
+        var session = context.Session;
+        if (spec.Role == TransactionRole.Executes)
+            context.Connections.Discard(session);
+        if (spec.Has(CommandFlags.Watches))
+            session.LoseWatch();
+        if (reply.IsEmpty)
+            context.Reply.Error(Errors.ReplyLost);
+        else
+            context.Reply.Relay(reply);
+        // This node has not tracked its keys.
+        if (session.Tracking is { } tracking)
+            context.Tracking.Invalidate(tracking, keys: null);
+        return true;
+    }
+
+    // Has the client go on with another connection.
+    private static bool End(ref CommandContext context, string error)
+    {
+        context.Reply.Error(error);
+        (context.Session.Replies, context.Session.Closing) = (ReplyMode.Sent, true);
+        return true;
+    }
+}

@@ -1,0 +1,48 @@
+using System.Runtime.InteropServices;
+using KvStore.Core.Binary;
+using KvStore.Core.Replication.Writes;
+using KvStore.Core.Storage;
+
+namespace KvStore.Serving.Sessions;
+
+/// <summary>
+/// The state of a watched key, by which any replica can tell whether it has changed. A collected tombstone takes its
+/// version along, so the mark also has what a removal would change.
+/// </summary>
+/// <param name="Clock">Of its last write; 0 if none is known.</param>
+/// <param name="Type">Its type.</param>
+/// <param name="Members">How many members it has.</param>
+/// <param name="ExpiresAtMs">Its deadline; 0 for none.</param>
+[StructLayout(LayoutKind.Auto)]
+internal readonly record struct KeyMark(ulong Clock, KeyType Type, int Members, long ExpiresAtMs)
+{
+    public const int Bytes = 21;
+
+    /// <summary>The mark of a storage key now.</summary>
+    public static KeyMark Of(ReadOnlySpan<byte> name, ReplicaData data)
+    {
+        data.Live.TryGet(name, out var entry, out var type);
+        var version = data.NewestVersion(name);
+        // A flush does not change a key that is absent.
+        if (type == KeyType.None)
+            return new(version > data.Flushes.Of(name) ? version.Clock : 0, type, Members: 0, ExpiresAtMs: 0);
+        var clock = Math.Max(version.Clock, data.Live.RuleOf(name).Version.Clock);
+        return type.IsCollection()
+            ? new(clock, type, data.CountMembers(name).Live, data.Live.ExpiryOfCollection(name))
+            : new(clock, type, Members: 0, entry.ExpiresAtMs);
+    }
+
+    public static KeyMark Read(ref ByteReader from) =>
+        new(from.UInt64(), (KeyType)from.Byte(), from.Int32(), from.Int64());
+
+    public void Write(ByteWriter to)
+    {
+        to.UInt64(Clock);
+        to.Byte((byte)Type);
+        to.Int32(Members);
+        to.Int64(ExpiresAtMs);
+    }
+
+    public bool HasChangedSince(KeyMark earlier) =>
+        Clock > earlier.Clock || this with { Clock = earlier.Clock } != earlier;
+}
