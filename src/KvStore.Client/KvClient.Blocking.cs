@@ -6,8 +6,8 @@ namespace KvStore.Client;
 public sealed partial class KvClient
 {
     /// <summary>
-    /// Sends a blocking command. It is never sent again, because it may have taken an element. Cancellation closes the
-    /// connection, which ends the wait at the node too.
+    /// Sends a blocking command. Cancellation ends the wait at the node too. If the command has taken an element by
+    /// then, it returns that.
     /// </summary>
     internal Task<T> BlockAsync<T>(KvValue[] command, Func<Reply, T> convert, CancellationToken cancellation) =>
         Spans.HaveListeners
@@ -26,9 +26,9 @@ public sealed partial class KvClient
         {
             connection = await client.BorrowConnectionAsync(cancellation).ConfigureAwait(false);
             either.Token.ThrowIfCancellationRequested();
-            using var closing = either.Token.UnsafeRegister(static c => ((KvConnection)c!).Dispose(), connection);
             if (!connection.TrySend(request))
                 request.Fail(new KvConnectionException($"lost the connection to {connection.Endpoint}"));
+            using var closing = either.Token.UnsafeRegister(static c => ((KvConnection)c!).Withdraw(), connection);
             return await request.Task.ConfigureAwait(false);
         }
         catch (Exception error) when (either.IsCancellationRequested
@@ -40,7 +40,9 @@ public sealed partial class KvClient
         finally
         {
             client.HasWritten = true;
-            if (connection is not null)
+            if (either.IsCancellationRequested)
+                connection?.Dispose();
+            else if (connection is not null)
                 client.SpareConnections.Return(connection, needsReset: false);
         }
     }

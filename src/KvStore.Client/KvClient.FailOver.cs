@@ -97,13 +97,17 @@ public sealed partial class KvClient
     {
         try
         {
-            while (true)
+            for (Loss? loss = null; ;)
             {
                 var connection = await _endpoints.ConnectAsync(onPush: null, _disposed.Token).ConfigureAwait(false);
                 Use(connection);
+                if (loss is var (from, cause, since))
+                    Report(new(from, connection.Endpoint, cause, Time.GetElapsedTime(since)));
                 if (_leaderSearch is { } search)
                     await FollowLeaderAsync(search).ConfigureAwait(false);
                 await _connection!.Retired.WaitAsync(_disposed.Token).ConfigureAwait(false);
+                loss = new(_connection.Endpoint, _connection.Problem ?? "it refused a command", Time.GetTimestamp());
+                _endpoints.ContinueAfter(_connection.Endpoint);
                 _connection = null;
             }
         }
@@ -154,6 +158,10 @@ public sealed partial class KvClient
         }
     }
 
+    private void Report(FailOver failOver) => FailOverReports.Report(failOver, _options.Logger);
+
     private KvConnectionException NoNode(Endpoints endpoints) => new(
         $"no node accepted the command within {_options.FailOverTimeout.TotalSeconds:0.###} s: {endpoints.Problems}");
+
+    private sealed record Loss(KvEndpoint From, string Cause, long Since);
 }

@@ -5,13 +5,16 @@ namespace KvStore.Client;
 
 /// <summary>
 /// A client of the whole cluster, for all callers of a process. It talks to one node at a time, preferably the leader,
-/// and goes on with the next when that is lost, loads or refuses. What was not executed is sent to the next node by
-/// itself; what may have been is not, and throws <see cref="KvReplyLostException"/>.
+/// and goes on with the next when that is lost, loads or refuses. It sends the unanswered commands there, and each
+/// runs only once. Where no node can tell whether one has run, it throws <see cref="KvReplyLostException"/>.
 /// </summary>
 public sealed partial class KvClient : KvCommands, IFailOver, IAsyncDisposable, IDisposable
 {
     /// <summary>The source of the commands' spans, for OpenTelemetry's <c>AddSource</c>.</summary>
     public const string ActivitySourceName = Spans.SourceName;
+
+    /// <summary>The meter of the failovers, for OpenTelemetry's <c>AddMeter</c>.</summary>
+    public const string MeterName = FailOverReports.MeterName;
 
     /// <summary>Commands that change their connection, or keep it waiting, for all who share it.</summary>
     private static readonly FrozenSet<string> OfConnections = new[]
@@ -65,7 +68,7 @@ public sealed partial class KvClient : KvCommands, IFailOver, IAsyncDisposable, 
         ArgumentNullException.ThrowIfNull(options);
         (_options, _parent) = (options, parent);
         PendingWrites = options.DiscoversNodes || parent is not null ? new() : null;
-        _endpoints = new Endpoints(options);
+        _endpoints = new Endpoints(options) { Resuming = NodesFor(isShared: true) };
         _leaderSearch = options.SeeksLeader && options.Endpoints.Count > 1 ? new(options, _endpoints) : null;
         _subscriptions = new Subscriptions(options, _disposed.Token);
         var period = options.FailOverTimeout / 8;
@@ -129,7 +132,8 @@ public sealed partial class KvClient : KvCommands, IFailOver, IAsyncDisposable, 
 
     /// <summary>Takes an idle connection to the node of this client's own connection, or opens one.</summary>
     internal async ValueTask<KvConnection> BorrowConnectionAsync(CancellationToken cancellation) =>
-        SpareConnections.Take(_connection?.Endpoint) ?? await OpenHereAsync(cancellation).ConfigureAwait(false);
+        SpareConnections.Take(_connection?.Endpoint)
+        ?? await OpenAtAsync(_connection?.Endpoint, cancellation, NodesFor(isShared: false)).ConfigureAwait(false);
 
     /// <summary>Calls <paramref name="send"/> with the client of a command's group, which may be this one.</summary>
     internal Task<T> RouteAsync<T>(KvValue[] command, Func<KvClient, Task<T>> send) =>
@@ -139,11 +143,14 @@ public sealed partial class KvClient : KvCommands, IFailOver, IAsyncDisposable, 
     private Task<KvConnection> OpenHereAsync(CancellationToken cancellation) =>
         OpenAtAsync(_connection?.Endpoint, cancellation);
 
-    private async Task<KvConnection> OpenAtAsync(KvEndpoint? first, CancellationToken cancellation)
+    private ClientNodes? NodesFor(bool isShared) => _options.Resumes ? new(this, isShared) : null;
+
+    private async Task<KvConnection> OpenAtAsync(
+        KvEndpoint? first, CancellationToken cancellation, INodeChoice? resuming = null)
     {
         if (!_disposed.IsCancellationRequested && _options.LocalNode?.Demand() is { } ended)
             throw ended;
-        var endpoints = new Endpoints(_options, first);
+        var endpoints = new Endpoints(_options, first) { Resuming = resuming };
         using var patience = new CancellationTokenSource(_options.FailOverTimeout, _options.TimeoutClock);
         using var either =
             CancellationTokenSource.CreateLinkedTokenSource(patience.Token, _disposed.Token, cancellation);

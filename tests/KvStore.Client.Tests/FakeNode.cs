@@ -41,6 +41,9 @@ internal sealed class FakeNode : IDisposable
     /// <summary>The answer to PING, by which a client finds out whether the node serves.</summary>
     public string Pong { get; set; } = "+PONG\r\n";
 
+    /// <summary>Unless it is set, the node knows no KVRESUME, as Redis does not.</summary>
+    public bool TakesSessions { get; init; }
+
     public KvEndpoint Endpoint { get; }
 
     /// <summary>Requests without greetings and PINGs: words between blanks, each byte a character.</summary>
@@ -139,6 +142,8 @@ internal sealed class FakeNode : IDisposable
             return Hello;
         if (request == "PING")
             return Pong;
+        if (!TakesSessions && request.StartsWith("KVRESUME", StringComparison.Ordinal))
+            return "-ERR unknown command 'KVRESUME'\r\n";
         lock (_received)
             _received.Add(request);
         _more.Release();

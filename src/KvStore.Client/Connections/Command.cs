@@ -51,7 +51,7 @@ internal sealed class Command<T> : Request
         try
         {
             if (reply.IsError)
-                _completion.TrySetException(new KvErrorException(reply));
+                _completion.TrySetException(ExceptionOf(reply));
             else
                 _completion.TrySetResult(_convert(reply));
         }

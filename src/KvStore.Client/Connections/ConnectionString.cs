@@ -15,14 +15,17 @@ internal static class ConnectionString
     /// <summary>The port that other clients assume for the same URL.</summary>
     private const int UrlPort = 6379;
 
-    public static KvClientOptions Parse(string text)
+    public static KvClientOptions Parse(string text) => Parse(text, new());
+
+    /// <summary>Parses a string whose own options follow some others.</summary>
+    public static KvClientOptions Parse(string text, NamedOptions named)
     {
         var options = new KvClientOptions();
         var (scheme, rest) = Cut(text.Trim(), "://");
         if (rest is not null && scheme.All(char.IsAsciiLetter))
-            ParseUrl(options, new(), scheme, rest);
+            ParseUrl(options, named, scheme, rest);
         else
-            ParseList(options, new(), text);
+            ParseList(options, named, text);
         return options.Endpoints.Count > 0 ? options : throw Malformed($"it has no endpoint: {KvEndpoint.Advice}");
     }
 

@@ -11,6 +11,11 @@ internal static class Dialer
     // A connection that waits in a blocking command cannot PING, so only TCP notices that the node's host is gone.
     private const int KeepAliveSeconds = 5;
 
+    private const int TcpUserTimeout = 18;
+
+    // The retransmissions after 0.2 and 0.6 s still count.
+    private const int SilentMs = 1_300;
+
     /// <summary>Connects to the first address of the host that answers, IPv4 before IPv6, and says which.</summary>
     /// <exception cref="KvConnectionException">None did in time; the message says why, in a line.</exception>
     public static async Task<(Stream Stream, string Address)> DialAsync(
@@ -42,6 +47,37 @@ internal static class Dialer
         }
     }
 
+    /// <summary>
+    /// Has TCP give a connection up after about the leader timeout, however busy the node is. That is too soon for a
+    /// connection whose commands cannot be sent again.
+    /// </summary>
+    public static void WatchClosely(Stream stream)
+    {
+        if (SocketOf(stream) is not { } socket)
+            return;
+        try
+        {
+            if (socket.ProtocolType != ProtocolType.Tcp)
+                return;
+            _ = KeepAliveProbes.Enable(socket, idleSeconds: 1, intervalSeconds: 1, retries: 1);
+            // Probes are sent only while no data is unacknowledged.
+            if (OperatingSystem.IsLinux())
+                socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, TcpUserTimeout, BitConverter.GetBytes(SilentMs));
+        }
+        catch (Exception error) when (error is SocketException or ObjectDisposedException)
+        {
+            // The connection has ended, which its reader finds out.
+        }
+    }
+
+    /// <summary>Tells the node that no more requests come. Its replies can still be read.</summary>
+    public static async Task EndOutputAsync(Stream stream)
+    {
+        if (stream is SslStream secure)
+            await secure.ShutdownAsync().ConfigureAwait(false);
+        SocketOf(stream)?.Shutdown(SocketShutdown.Send);
+    }
+
     /// <summary>Why a connection failed, in words for a person.</summary>
     public static string Reason(Exception error) => error switch
     {
@@ -51,6 +87,9 @@ internal static class Dialer
         IOException { InnerException: SocketException inner } and not FileNotFoundException => inner.Message,
         _ => error.Message,
     };
+
+    private static Socket? SocketOf(Stream stream) =>
+        (((stream as SecureStream)?.Inner ?? stream) as NetworkStream)?.Socket;
 
     private static async Task<Stream> OpenUnixSocketAsync(string path, CancellationToken cancellation)
     {
@@ -106,7 +145,7 @@ internal static class Dialer
     private static async Task<Stream> SecureAsync(
         Stream stream, KvEndpoint endpoint, KvClientOptions options, CancellationToken cancellation)
     {
-        var secure = new SslStream(stream);
+        var secure = new SecureStream(stream);
         var tls = new SslClientAuthenticationOptions
         {
             TargetHost = options.TlsHost ?? endpoint.Host,
@@ -123,5 +162,10 @@ internal static class Dialer
             await secure.DisposeAsync().ConfigureAwait(false);
             throw;
         }
+    }
+
+    private sealed class SecureStream(Stream inner) : SslStream(inner)
+    {
+        public Stream Inner => InnerStream;
     }
 }

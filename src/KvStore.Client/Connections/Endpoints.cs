@@ -37,6 +37,9 @@ internal sealed class Endpoints
         _random = new Random(HashCode.Combine(options.Time.GetTimestamp(), Environment.ProcessId));
     }
 
+    /// <summary>Set if its connections resume their sessions at other nodes.</summary>
+    public INodeChoice? Resuming { get; init; }
+
     /// <summary>Why each node that was tried in vain could not be used, in a line.</summary>
     public string Problems =>
         _options.LocalNode?.Problem ?? (_problems.Any(static p => p is not null)
@@ -104,7 +107,9 @@ internal sealed class Endpoints
         using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellation);
         try
         {
-            connection = await KvConnection.OpenAsync(endpoint, _options, onPush, cancellation).ConfigureAwait(false);
+            connection = await (Resuming is { } nodes
+                ? KvConnection.OpenResumingAsync(endpoint, _options, nodes, cancellation)
+                : KvConnection.OpenAsync(endpoint, _options, onPush, cancellation)).ConfigureAwait(false);
             await connection.CheckAsync(either.Token).ConfigureAwait(false);
             await CheckIdentityAsync(connection, either.Token).ConfigureAwait(false);
             await connection.AvoidRedirectsAsync(either.Token).ConfigureAwait(false);

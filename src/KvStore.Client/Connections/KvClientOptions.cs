@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
+using Microsoft.Extensions.Logging;
 
 namespace KvStore.Client;
 
@@ -33,6 +34,15 @@ public sealed class KvClientOptions
     /// node that answers locally.
     /// </summary>
     public bool PrefersLeader { get; set; } = true;
+
+    /// <summary>
+    /// Whether the client sends its unanswered commands again at the next node, where each runs only once. It is on by
+    /// default. Without it, they throw <see cref="KvReplyLostException"/>.
+    /// </summary>
+    public bool ResumesSessions { get; set; } = true;
+
+    /// <summary>Gets an entry for each failover. <c>AddKvStoreClient</c> sets it to the application's.</summary>
+    public ILogger? Logger { get; set; }
 
     /// <summary>The user, where nodes ask for one.</summary>
     public string? User { get; set; }
@@ -113,6 +123,10 @@ public sealed class KvClientOptions
 
     /// <summary>Whether <see cref="PrefersLeader"/> has an effect.</summary>
     internal bool SeeksLeader => PrefersLeader && Consistency != KvConsistency.One && LocalNode is null;
+
+    /// <summary>Whether <see cref="ResumesSessions"/> has an effect. An embedded node fails with its client.</summary>
+    internal bool Resumes =>
+        ResumesSessions && Consistency is not (KvConsistency.One or KvConsistency.All) && LocalNode is null;
 
     /// <summary>The embedded node that <see cref="ConnectCallback"/> connects to, if it does.</summary>
     internal ILocalNode? LocalNode { get; set; }

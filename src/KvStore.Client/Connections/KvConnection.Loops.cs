@@ -12,6 +12,8 @@ public sealed partial class KvConnection
     private ITimer? _watch;
     private int _ticks;
     private int _quietTicks;
+    private int _moves;
+    private Request? _overdue;
 
     // The request whose replies are coming: the receiver's own.
     private Request? _answered;
@@ -141,12 +143,26 @@ public sealed partial class KvConnection
     private void Watch()
     {
         _ticks++;
+        // The stream has a limit of its own, and a blocking command's time begins again at the next node.
+        if (_resuming is not null && (_resuming.IsRecovering || _resuming.Moves != _moves))
+            (_quietTicks, _moves) = (0, _resuming.Moves);
         if (++_quietTicks < TicksPerTimeout)
             return;
         if (!_sent.TryPeek(out var oldest))
             TrySend(new Errand(["PING"]));
         else if (IsOverdue(oldest))
-            Close(new KvConnectionException($"no reply from {Endpoint} within {_options.ReplyTimeout.TotalSeconds} s"));
+            OnOverdue(oldest);
+    }
+
+    // A command that takes too long at two nodes would at all.
+    private void OnOverdue(Request request)
+    {
+        var problem = $"no reply from {Endpoint} within {_options.ReplyTimeout.TotalSeconds} s";
+        if (_resuming is { HasSession: true } && request != _overdue)
+            _resuming.Interrupt(problem);
+        else
+            Close(new KvConnectionException(problem));
+        _overdue = request;
     }
 
     // A blocking command's own timeout starts when the node has answered the requests before it.
@@ -177,8 +193,9 @@ public sealed partial class KvConnection
         }
         // No thread adds to the queues any more, or takes out of them.
         _output.Complete(_end);
+        var hasRunNothing = _isDismissed || (_resuming is { HasRunNothing: true } && !_isPartlyAnswered);
         foreach (var request in _sent)
-            request.Lose(_end!, wasSent: !_isDismissed);
+            request.Lose(_end!, wasSent: !hasRunNothing);
         foreach (var request in _leaving.Skip(_written).Concat(_queued))
             request.Lose(_end!, wasSent: false);
         _ended.TrySetResult(_end!);

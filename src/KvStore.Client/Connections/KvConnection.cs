@@ -18,6 +18,9 @@ public sealed partial class KvConnection : KvCommands, IDisposable, IAsyncDispos
     private const int LeastRoom = 4096;
 
     private readonly Stream _stream;
+
+    /// <summary>Set for those that a <see cref="KvClient"/> keeps to itself, which do fail over.</summary>
+    private readonly ResumingStream? _resuming;
     private readonly PipeWriter _output;
     private readonly ReplyReader _replies = new();
     private readonly KvClientOptions _options;
@@ -45,7 +48,7 @@ public sealed partial class KvConnection : KvCommands, IDisposable, IAsyncDispos
     private KvConnection(
         Stream stream, KvEndpoint endpoint, string address, KvClientOptions options, Func<Reply, ValueTask>? onPush)
     {
-        _stream = stream;
+        (_stream, _resuming) = (stream, stream as ResumingStream);
         _output = PipeWriter.Create(stream, new StreamPipeWriterOptions(minimumBufferSize: BytesAtOnce));
         _options = options;
         _onPush = onPush;
@@ -59,16 +62,19 @@ public sealed partial class KvConnection : KvCommands, IDisposable, IAsyncDispos
     }
 
     /// <summary>Where the node listens.</summary>
-    public KvEndpoint Endpoint { get; }
+    public KvEndpoint Endpoint => _resuming?.Endpoint ?? field;
 
     /// <summary>The address that answered, of those that the host has.</summary>
-    public string Address { get; }
+    public string Address => _resuming?.Address ?? field;
 
     /// <summary>Completes when the connection has ended and its last message was handled, and says why.</summary>
     public Task<KvConnectionException> Ended => _ended.Task;
 
     /// <summary>Completes when the connection takes no more commands, whichever side ended it.</summary>
     internal Task Retired => _retired.Task;
+
+    /// <summary>Why it has ended; null until it has.</summary>
+    internal string? Problem => _end?.InnerException is { } cause ? Dialer.Reason(cause) : _end?.Message;
 
     /// <summary>While it is set, <see cref="TrySend"/> refuses the requests that can go to another node.</summary>
     internal bool IsPaused
@@ -97,6 +103,14 @@ public sealed partial class KvConnection : KvCommands, IDisposable, IAsyncDispos
         options ??= new KvClientOptions();
         var (stream, address) = await Dialer.DialAsync(endpoint, options, cancellation).ConfigureAwait(false);
         return new KvConnection(stream, endpoint, address, options, onPush);
+    }
+
+    /// <summary>Connects to a node, and to the next ones when that fails.</summary>
+    internal static async Task<KvConnection> OpenResumingAsync(
+        KvEndpoint endpoint, KvClientOptions options, INodeChoice nodes, CancellationToken cancellation)
+    {
+        var (stream, address) = await Dialer.DialAsync(endpoint, options, cancellation).ConfigureAwait(false);
+        return new(new ResumingStream(stream, endpoint, address, options, nodes), endpoint, address, options, null);
     }
 
     /// <summary>Closes the connection at once. Replies that have not come are lost.</summary>
@@ -163,7 +177,22 @@ public sealed partial class KvConnection : KvCommands, IDisposable, IAsyncDispos
     /// Has the node forget what was done with the connection: what it watches, its database, a transaction that was
     /// begun. False when the connection has ended.
     /// </summary>
-    internal bool TryReset() => TrySend(new Errand(["RESET"])) && Greeting(_options).TrueForAll(TrySend);
+    internal bool TryReset()
+    {
+        // RESET would also end the session, and the next one costs a write.
+        if (_resuming is { IsOpaque: false } && _resuming.Settings == _greeting.Count && _resuming.IsIdle)
+            return TrySend(new Errand(["UNWATCH"]));
+        return TrySend(new Errand(["RESET"])) && Greeting(_options).TrueForAll(TrySend);
+    }
+
+    /// <summary>Ends the wait of a blocking command. If it has taken an element, its reply still comes.</summary>
+    internal void Withdraw()
+    {
+        if (_resuming is null)
+            Dispose();
+        else
+            _resuming.Withdraw();
+    }
 
     /// <summary>Takes no more requests, and closes the connection when those that it has are answered.</summary>
     internal void Retire()

@@ -52,7 +52,7 @@ internal sealed class LeaderSearch(KvClientOptions options, Endpoints endpoints)
     /// </summary>
     public async Task<KvConnection> FindAsync(KvConnection current, CancellationToken cancellation)
     {
-        string? id = null;
+        (KvEndpoint Node, string Id)? own = null;
         while (true)
         {
             await Task.Delay(Interval, options.Time, cancellation).ConfigureAwait(false);
@@ -60,9 +60,11 @@ internal sealed class LeaderSearch(KvClientOptions options, Endpoints endpoints)
                 continue;
             try
             {
-                id ??= await IdAsync(current, cancellation).ConfigureAwait(false);
+                // The connection may have resumed at another node.
+                if (own?.Node != current.Endpoint)
+                    own = (current.Endpoint, await IdAsync(current, cancellation).ConfigureAwait(false));
                 var leaders = await LeadersAsync(current, cancellation).ConfigureAwait(false);
-                if (leaders.Count == 0 || leaders.Contains(id))
+                if (leaders.Count == 0 || leaders.Contains(own!.Value.Id))
                     _sought = [with(StringComparer.Ordinal)];
                 else if (await SearchAsync(current.Endpoint, leaders, cancellation).ConfigureAwait(false) is { } found)
                     return found;
@@ -85,11 +87,11 @@ internal sealed class LeaderSearch(KvClientOptions options, Endpoints endpoints)
         }
     }
 
-    private static async Task<string> IdAsync(KvConnection node, CancellationToken cancellation) =>
+    public static async Task<string> IdAsync(KvConnection node, CancellationToken cancellation) =>
         (await node.SendUntracedAsync(["KVCLUSTER", "MYID"], cancellation).ConfigureAwait(false)).ToString();
 
     // Each run of slots is: first, last, then host, port and id of each node, beginning with the leader.
-    private static async Task<HashSet<string>> LeadersAsync(KvConnection node, CancellationToken cancellation)
+    public static async Task<HashSet<string>> LeadersAsync(KvConnection node, CancellationToken cancellation)
     {
         var runs = await node.SendUntracedAsync(["KVCLUSTER", "SLOTS"], cancellation).ConfigureAwait(false);
         return runs.Items.Select(static run => KvCommands.Item(KvCommands.Item(run, 2), 2).ToString())

@@ -53,6 +53,7 @@ internal sealed class NamedOptions
         options.ReplyTimeout = TakeTime("asyncTimeout", TakeTime("syncTimeout", options.ReplyTimeout));
         options.DiscoversNodes = TakeFlag("discoversNodes");
         options.PrefersLeader = TakeFlag("prefersLeader", otherwise: true);
+        options.ResumesSessions = TakeFlag("resumesSessions", otherwise: true);
         options.Consistency = TakeLevel("consistency");
         if (_given.Find(static option => !IsIgnored(option.Name)) is not { } unknown)
             return;

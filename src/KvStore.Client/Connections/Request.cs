@@ -72,6 +72,11 @@ internal abstract class Request(IFailOver? failOver, bool isRead)
             Fail(wasSent ? new KvReplyLostException(reason.Message, reason.InnerException) : reason);
     }
 
+    /// <summary>The exception for an error. One that only stands for a lost reply is not the command's own.</summary>
+    protected static KvException ExceptionOf(Reply error) => error.Bytes.Span.StartsWith("TIMEOUT the reply was lost"u8)
+        ? new KvReplyLostException("no node has kept the reply")
+        : new KvErrorException(error);
+
     /// <summary>Once its last reply has come: asks another node where that is to be done.</summary>
     public void GoOn(KvConnection connection)
     {

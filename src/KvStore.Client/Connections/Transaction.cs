@@ -37,7 +37,7 @@ internal sealed class Transaction(IReadOnlyList<Request> commands, IFailOver? fa
         if (error is not null)
         {
             if (!IsRefusal(error))
-                Fail(new KvErrorException(error));
+                Fail(ExceptionOf(error));
             return true;
         }
         var isExecuted = reply.Kind != ReplyKind.Null;

@@ -1,7 +1,9 @@
 using KvStore.Client;
 using Microsoft.Extensions.Caching.Distributed;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Logging;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -14,30 +16,38 @@ public static class KvStoreServices
     /// <param name="configure">Changes the other options.</param>
     /// <exception cref="FormatException">The endpoints are none.</exception>
     public static IServiceCollection AddKvStoreClient(
-        this IServiceCollection services, string endpoints, Action<KvClientOptions>? configure = null)
+        this IServiceCollection services, string endpoints, Action<KvClientOptions>? configure = null) =>
+        AddClient(services, ClientFactory(KvClientOptions.Parse(endpoints), configure));
+
+    /// <summary>Adds one <see cref="KvClient"/> whose options are in the application's configuration.</summary>
+    /// <param name="services">The services.</param>
+    /// <param name="section">
+    /// A connection string, or a section with <c>Endpoints</c> and the options of a connection string.
+    /// </param>
+    /// <exception cref="FormatException">It has no endpoint, a wrong value or an unknown option.</exception>
+    public static IServiceCollection AddKvStoreClient(this IServiceCollection services, IConfigurationSection section)
     {
-        services.TryAddSingleton(ClientFactory(endpoints, configure));
-        services.TryAddSingleton(new ServerClientMarker());
-        return services;
+        ArgumentNullException.ThrowIfNull(section);
+        return AddClient(services, ClientFactory(OptionsOf(section), configure: null));
     }
 
     /// <summary>Adds another <see cref="KvClient"/>, which is injected with <c>[FromKeyedServices(key)]</c>.</summary>
     /// <param name="services">The services.</param>
     /// <param name="key">The service key.</param>
-    /// <param name="endpoints">As for <see cref="AddKvStoreClient"/>.</param>
+    /// <param name="endpoints">As for <c>AddKvStoreClient</c>.</param>
     /// <param name="configure">Changes the other options.</param>
     /// <exception cref="FormatException">The endpoints are invalid.</exception>
     public static IServiceCollection AddKeyedKvStoreClient(
         this IServiceCollection services, object key, string endpoints, Action<KvClientOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(key);
-        var create = ClientFactory(endpoints, configure);
+        var create = ClientFactory(KvClientOptions.Parse(endpoints), configure);
         return services.AddKeyedSingleton(key, (provider, _) => create(provider));
     }
 
     /// <summary>
     /// Adds a distributed cache in KvStore, which HybridCache and the sessions of ASP.NET Core use too. It needs
-    /// <see cref="AddKvStoreClient"/>.
+    /// <c>AddKvStoreClient</c>.
     /// </summary>
     /// <param name="services">The services.</param>
     /// <param name="prefix">What its keys begin with, so that they meet no others.</param>
@@ -48,7 +58,7 @@ public static class KvStoreServices
             provider => new KvStoreCache(provider.GetRequiredService<KvClient>(), prefix));
     }
 
-    /// <summary>Adds a check that a node serves this application. It needs <see cref="AddKvStoreClient"/>.</summary>
+    /// <summary>Adds a check that a node serves this application. It needs <c>AddKvStoreClient</c>.</summary>
     /// <param name="checks">The checks.</param>
     /// <param name="name">What reports call it.</param>
     /// <param name="failureStatus">What it means that no node serves; unhealthy unless it is given.</param>
@@ -64,11 +74,31 @@ public static class KvStoreServices
             name, provider => new KvStoreHealthCheck(provider.GetRequiredService<KvClient>()), failureStatus, tags));
     }
 
-    // A malformed string fails the registration, not the first use.
-    private static Func<IServiceProvider, KvClient> ClientFactory(string endpoints, Action<KvClientOptions>? configure)
+    private static IServiceCollection AddClient(IServiceCollection services, Func<IServiceProvider, KvClient> create)
     {
-        var options = KvClientOptions.Parse(endpoints);
+        services.TryAddSingleton(create);
+        services.TryAddSingleton(new ServerClientMarker());
+        return services;
+    }
+
+    private static KvClientOptions OptionsOf(IConfigurationSection section)
+    {
+        var (endpoints, named) = (section.GetSection("Endpoints"), new NamedOptions());
+        foreach (var option in section.GetChildren().Where(child => !child.Key.Is(endpoints.Key)))
+            named.Add(option.Key, option.Value ?? "");
+        var list = string.Join(',', endpoints.GetChildren().Select(static endpoint => endpoint.Value));
+        return ConnectionString.Parse(section.Value ?? endpoints.Value ?? list, named);
+    }
+
+    // The caller has parsed the options, so that a mistake fails the registration, not the first use.
+    private static Func<IServiceProvider, KvClient> ClientFactory(
+        KvClientOptions options, Action<KvClientOptions>? configure)
+    {
         configure?.Invoke(options);
-        return _ => new KvClient(options);
+        return provider =>
+        {
+            options.Logger ??= provider.GetService<ILogger<KvClient>>();
+            return new KvClient(options);
+        };
     }
 }

@@ -1,0 +1,238 @@
+using System.Buffers;
+
+namespace KvStore.Client;
+
+/// <summary>Why a <see cref="ResumableSession"/> cannot go on with its connection.</summary>
+internal enum Setback
+{
+    None,
+
+    /// <summary>The node cannot serve it now. Another may.</summary>
+    Refused,
+
+    /// <summary>The node has ended the connection, and the session should go on at once.</summary>
+    Ended,
+
+    /// <summary>The session itself is over.</summary>
+    Final,
+}
+
+/// <summary>
+/// The client's side of a resumable session, without any I/O: it turns one endless connection of its owner into a
+/// series of connections to nodes. It passes bytes on, and understands only what a connection remembers.
+/// docs/reference/protocol.md has the protocol.
+/// <code>
+/// requests   First ≤ _answered ≤ _sent ≤ End     of the log, on the current connection
+///            _shown: the owner has these replies     _doubtEnd: an earlier connection may have run these
+/// </code>
+/// </summary>
+/// <param name="newId">Makes an id that was never used.</param>
+internal sealed partial class ResumableSession(Func<string> newId)
+{
+    /// <summary>The output leaves in pieces of this size.</summary>
+    private const int PieceBytes = 64 * 1024;
+
+    private readonly RequestLog _log = new();
+    private Mode _mode;
+    private long _answered;
+    private long _sent;
+    private long _sentOffset;
+    private long _shown;
+    private long _doubtEnd;
+
+    // The current session, the request that it numbers 0, and what the node has been told.
+    private string _id = "";
+    private long _origin;
+    private long _acknowledged;
+
+    // A new connection has yet to get the state. The replies to that and to KVRESUME come before all others.
+    private bool _isNew;
+    private int _stateReplies;
+    private bool _awaitsSession;
+    private bool _retriesSession;
+    private bool _hasSentArray;
+
+    private enum Mode
+    {
+        /// <summary>A session begins before the next request that must run only once.</summary>
+        Due,
+
+        Numbered,
+
+        /// <summary>Requests run without a session, so an unanswered one cannot be sent again.</summary>
+        Plain,
+
+        /// <summary>All bytes pass unread, and the session ends with its connection.</summary>
+        Opaque,
+    }
+
+    /// <summary>True to leave a node that answers even a harmless request with LOADING.</summary>
+    public bool AvoidsLoading { get; init; }
+
+    public ConnectionState State { get; } = new();
+
+    /// <summary>The node's last word, if it has caused the <see cref="Setback"/>.</summary>
+    public string? Problem { get; private set; }
+
+    public Setback Setback { get; private set; }
+
+    /// <summary>How many requests have been answered.</summary>
+    public long Answers => _shown;
+
+    /// <summary>How many bytes of whole requests have yet to be sent.</summary>
+    public long UnsentBytes =>
+        (_mode == Mode.Opaque || HasOpaque ? _log.EndOffset : _log.OffsetOf(_log.End)) - _sentOffset;
+
+    /// <summary>True until a new connection has the state and the session.</summary>
+    public bool IsConnecting => _isNew || _stateReplies > 0 || _awaitsSession;
+
+    /// <summary>True if its requests can be sent again.</summary>
+    public bool HasSession => _mode == Mode.Numbered;
+
+    /// <summary>True if its requests run without a session.</summary>
+    public bool IsPlain => _mode == Mode.Plain;
+
+    /// <summary>True if it only passes bytes on.</summary>
+    public bool IsOpaque => _mode == Mode.Opaque;
+
+    /// <summary>True if no request that is unanswered can have had an effect.</summary>
+    public bool IsWithoutDoubt => _mode != Mode.Opaque && _doubtEnd <= _shown && !MayHaveRunSent();
+
+    /// <summary>True if every request has been answered.</summary>
+    public bool IsIdle => _mode != Mode.Opaque && _shown == _log.End;
+
+    /// <summary>Set to end the session, and not send the unanswered requests again, unless they have run.</summary>
+    public bool IsWithdrawn { get; set; }
+
+    private bool HasOpaque => _log.End > _log.First && _log[_log.End - 1].Verb == Verb.Opaque;
+
+    /// <summary>Takes the owner's requests, in any pieces.</summary>
+    public void Add(ReadOnlySpan<byte> requests) => _log.Add(requests);
+
+    /// <summary>Has the next requests run without a session, if none is in doubt.</summary>
+    public void GoPlain() => _mode = _mode == Mode.Due ? Mode.Plain : _mode;
+
+    /// <summary>Tries a session again before the next request.</summary>
+    public void EndPlain() => _retriesSession = _mode == Mode.Plain;
+
+    /// <summary>Writes the next bytes for the node; false if there are none now.</summary>
+    public bool TryTakeOutput(IBufferWriter<byte> output)
+    {
+        if (Setback != Setback.None || _stateReplies > 0 || _awaitsSession)
+            return false;
+        if (_isNew && TryWriteGreeting(output))
+            return true;
+        if (!_hasSentArray && TryWriteArray(output))
+            return true;
+        var hasWritten = _mode != Mode.Opaque && _sentOffset == _log.OffsetOf(_sent) && Admit(output);
+        var end = Math.Min(_mode == Mode.Opaque ? _log.EndOffset : _log.OffsetOf(_sent), _sentOffset + PieceBytes);
+        if (end == _sentOffset)
+            return hasWritten;
+        output.Write(_log.Between(_sentOffset, end));
+        _sentOffset = end;
+        if (_mode == Mode.Opaque)
+            _log.DropBytesBefore(end);
+        return true;
+    }
+
+    /// <summary>Prepares for another connection; false if none could continue this one.</summary>
+    public bool TryRestart()
+    {
+        if (Setback == Setback.Final || _mode == Mode.Opaque || State.IsTooLarge)
+            return false;
+        if (MayHaveRunSent())
+        {
+            if (_mode != Mode.Numbered)
+                return false;
+            _doubtEnd = Math.Max(_doubtEnd, _sent);
+        }
+        if (_doubtEnd <= _shown)
+            (_mode, _doubtEnd) = (Mode.Due, 0);
+        (_answered, _sent, _sentOffset) = (_log.First, _log.First, _log.OffsetOf(_log.First));
+        (_isNew, _stateReplies, _awaitsSession, Setback) = (true, 0, false, Setback.None);
+        _hasSentArray = false;
+        _owesFlush |= State.IsTracking;
+        DropInput();
+        return !IsWithdrawn || _mode == Mode.Numbered;
+    }
+
+    private static bool MayRunAgain(LoggedRequest request) =>
+        request.IsContinued || request.Verb is not (Verb.Other or Verb.Exec);
+
+    // A read counts too, because the node may have kept its reply.
+    private bool MayHaveRunSent()
+    {
+        for (var number = _answered; number < _sent; number++)
+        {
+            if (!MayRunAgain(_log[number]))
+                return true;
+        }
+        return false;
+    }
+
+    private bool TryWriteGreeting(IBufferWriter<byte> output)
+    {
+        _isNew = false;
+        _stateReplies = State.WriteTo(output);
+        if (_mode != Mode.Numbered)
+            return _stateReplies > 0;
+        RequestWriter.Write(output, "KVRESUME", _id, _log.First - _origin, _doubtEnd - _log.First);
+        (_awaitsSession, _acknowledged) = (true, _log.First);
+        return true;
+    }
+
+    // Until a connection has sent one, a node answers lines in text.
+    private bool TryWriteArray(IBufferWriter<byte> output)
+    {
+        if (_sent == _log.End)
+            return false;
+        _hasSentArray = true;
+        if (_mode == Mode.Numbered || _log.Between(_sentOffset, _log.EndOffset)[0] == '*')
+            return false;
+        RequestWriter.Write(output, "ECHO", "");
+        _stateReplies++;
+        return true;
+    }
+
+    // Moves _sent beyond the requests that may leave. Returns true if it has written a command of its own.
+    private bool Admit(IBufferWriter<byte> output)
+    {
+        var (start, hasWritten) = (_sent, false);
+        for (; _sent < _log.End && _log.OffsetOf(_sent) - _sentOffset < PieceBytes; _sent++)
+        {
+            if (!ChangesMode(_log[_sent].Verb))
+                continue;
+            if (_answered < _sent)
+                break;
+            hasWritten = ChangeMode(_log[_sent].Verb, output);
+            if (_awaitsSession || _mode == Mode.Opaque)
+                return hasWritten;
+        }
+        if (_mode != Mode.Numbered || _sent == start || _acknowledged == _log.First)
+            return hasWritten;
+        _acknowledged = _log.First;
+        RequestWriter.Write(output, "KVACK", _acknowledged - _origin);
+        return true;
+    }
+
+    private bool ChangesMode(Verb verb) => (_mode, verb) switch
+    {
+        (_, Verb.Opaque) or (Mode.Numbered or Mode.Plain, Verb.Login) => true,
+        (Mode.Numbered, _) or (_, Verb.Harmless or Verb.Setting or Verb.Login or Verb.Quit) => false,
+        // Not within a transaction.
+        _ => (_mode == Mode.Due || _retriesSession) && (_sent == _log.First || !_log[_sent - 1].IsContinued),
+    };
+
+    private bool ChangeMode(Verb verb, IBufferWriter<byte> output)
+    {
+        var wasNumbered = _mode == Mode.Numbered;
+        (_mode, _retriesSession) = (verb == Verb.Opaque ? Mode.Opaque : Mode.Due, false);
+        if (wasNumbered)
+            RequestWriter.Write(output, "KVACK", -1);
+        if (verb is Verb.Opaque or Verb.Login)
+            return wasNumbered;
+        (_id, _awaitsSession) = (newId(), true);
+        RequestWriter.Write(output, "KVRESUME", _id);
+        return true;
+    }
+}
