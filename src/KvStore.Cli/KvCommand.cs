@@ -11,6 +11,7 @@ using KvStore.Cli.Export.Follow;
 using KvStore.Cli.Import;
 using KvStore.Cli.Import.Follow;
 using KvStore.Cli.Printing;
+using KvStore.Cli.Proxy;
 using KvStore.Cli.Sessions;
 using KvStore.Cli.Shards;
 using KvStore.Cli.Verbs;
@@ -109,6 +110,7 @@ internal static class KvCommand
         "keep" => new DiscardCommands(line, terminal).KeepAsync(),
         "replicas" => new ReplicasCommand(line, terminal).RunAsync(),
         "watch" => new WatchCommand(line, terminal).RunAsync(),
+        "proxy" => new ProxyCommand(line, terminal).RunAsync(),
         "voters" => new VotersCommand(line, terminal).RunAsync(),
         "shards" when line.Data.Words.Count > 0 => new PinCommand(line, terminal).RunAsync(),
         "shards" => new ShardsCommand(line, terminal).RunAsync(),

@@ -5,6 +5,9 @@ using KvStore.Cli.Printing;
 using Microsoft.Win32.SafeHandles;
 
 Interrupts.Honour();
+// A hop through the thread pool would take longer than passing the bytes on. Sockets read this at their first use.
+if (args is ["proxy", ..])
+    Environment.SetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS", "1");
 using var input = Console.OpenStandardInput();
 using var output = OpenOutput();
 using var error = Console.OpenStandardError();

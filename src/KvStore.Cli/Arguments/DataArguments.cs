@@ -52,6 +52,7 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
         ["keep"] = new(0, 0, "", ["--yes"]),
         ["conflicts"] = new(0, 1, "[COUNT]"),
         ["watch"] = new(0, 1, "[PREFIX]", ["--list"]) { Options = ["--db", "--cursor"] },
+        ["proxy"] = new(0, 0, "") { Options = ["--listen", "--at"] },
         ["shards"] = new(0, 2, "[pin PREFIX | unpin PREFIX]") { Options = ["--db", "--group"] },
         ["rebalance"] =
             new(0, 0, "", ["--yes"], ["--cancel", "--discard-strays"], ["--pin", "--without-pins"])
@@ -73,7 +74,7 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
     /// </summary>
     public static bool Begin(ReadOnlySpan<string> words) => Verbs.ContainsKey(words[0])
         // "doctor 6100" named a host before there was such a verb.
-        && words is not ["doctor" or "actor" or "remote" or "log", [>= '0' and <= '9', ..], ..]
+        && words is not ["doctor" or "actor" or "remote" or "log" or "proxy", [>= '0' and <= '9', ..], ..]
         && !(words is ["history" or "watch", var port, ..]
             && ushort.TryParse(port, CultureInfo.InvariantCulture, out _));
 

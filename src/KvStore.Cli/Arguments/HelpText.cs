@@ -114,6 +114,8 @@ internal static class HelpText
           conflicts [COUNT]                list the latest writes that lost to a concurrent write (default: 10)
           watch [PREFIX] [--list | --cursor CURSOR] [--db N]
                                            print the keys that change; --list begins with the existing ones
+          proxy [--listen PORT|PATH] --at NODE,NODE,...
+                                           serve Redis clients, which then notice no failover (default port: 6379)
           shards [pin PREFIX | unpin PREFIX]
                                            list the groups with their slots, keys, memory, leader, nodes and pins
             pin PREFIX                     keep the keys with a prefix in one group, where they can be used together

@@ -37,7 +37,7 @@ public sealed class FailOverTests
     }
 
     [Fact]
-    public async Task The_stores_own_client_goes_on_at_once_and_says_what_became_of_each_write()
+    public async Task The_stores_own_client_goes_on_at_once_with_its_writes_and_subscriptions()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(3);
         await using var client = new KvClient(
@@ -46,29 +46,15 @@ public sealed class FailOverTests
         await client.SetAsync("before", "kill");
         await cluster.WaitUntilIdenticalAsync(keys: 1);
 
-        var writes = Enumerable.Range(0, 20_000).Select(i => WriteAsync(client, i)).ToList();
+        var writes = Enumerable.Range(0, 20_000).Select(i => client.SetAsync($"key:{i}", i)).ToList();
         // All of them fit into the buffers on the way to a node that has had no turn yet.
         await Task.WhenAny(writes);
         await cluster.Nodes.Single(n => n.GatewayPort == client.Endpoint!.Port).KillAsync();
-        // Unknown is what was on its way in that moment. All others were executed, before it or after.
-        (await Task.WhenAll(writes)).ShouldContain(true);
+        (await Task.WhenAll(writes)).ShouldNotContain(false);
         ((string?)await client.GetAsync("before")).ShouldBe("kill");
         (await client.SetAsync("after", "kill")).ShouldBeTrue();
         await Eventually.AreTrueAsync(
             async () => await client.PublishAsync("news", "after") > 0,
             static () => "the subscription did not move with the client");
-    }
-
-    // False where the client says that it does not know.
-    private static async Task<bool> WriteAsync(KvClient client, int number)
-    {
-        try
-        {
-            return await client.SetAsync($"key:{number}", number);
-        }
-        catch (KvReplyLostException)
-        {
-            return false;
-        }
     }
 }
