@@ -33,8 +33,8 @@ internal sealed class SimulatedClient(
 
     // One for each unanswered transaction or script, and null for each other command.
     private readonly Queue<TransactionReplies?> _expected = new();
-    private Connection? _connection;
-    private Machine? _machine;
+    private IClientConnection? _connection;
+    private Machine? _first;
     private Round? _next;
     private bool _hasFailed;
     private long _asked;
@@ -42,31 +42,35 @@ internal sealed class SimulatedClient(
     /// <summary>False once it sends nothing more.</summary>
     public bool IsActive { get; set; } = true;
 
+    private Machine? Machine => (_connection as ResumingConnection)?.Machine ?? _first;
+
     /// <summary>Begins after a while.</summary>
     public void Begin() => queue.After(Think(), Next);
 
     private void Next()
     {
-        // A watch would keep its link to the leader open.
-        if (!IsActive && _next is not null)
+        // A watch would keep its link to the leader open, and so would a session.
+        if (!IsActive && (_next is not null || plan.Resumes))
             Leave();
         if (!IsActive)
             return;
-        if (_machine?.Process is { IsStopping: true } || (plan.UsesLeader && random.Next(RoundsPerNode) == 0))
+        if (Machine?.Process is { IsStopping: true } || (plan.UsesLeader && random.Next(RoundsPerNode) == 0))
             Leave();
-        if (_connection is null or { IsBroken: true } && !TryConnect())
+        // A session may be between two nodes, and an operation is noted at one that runs.
+        var isBetweenNodes = _connection is { IsBroken: false } && Machine is { IsRunning: false };
+        if (isBetweenNodes || (_connection is null or { IsBroken: true } && !TryConnect()))
         {
             queue.After(Reconnect, Next);
             return;
         }
         var round = _next
-            ?? (plan.UsesLeader ? workload.DrawRound(number, _machine!.Clock.NowMs, plan) : DrawRound());
+            ?? (plan.UsesLeader ? workload.DrawRound(number, Machine!.Clock.NowMs, plan) : DrawRound());
         var output = new ArrayBufferWriter<byte>();
         Write(round, output);
         if (plan is { Pipelines: true, UsesLeader: true, IsWeak: false, TakesLocks: false, Renews: false }
             && !plan.ChangesIndexes && round.MayBeJoined && random.Next(2) == 0)
         {
-            foreach (var later in workload.DrawPipeline(number, _machine!.Clock.NowMs, plan))
+            foreach (var later in workload.DrawPipeline(number, Machine!.Clock.NowMs, plan))
                 Write(later, output);
         }
         _next = round.Next;
@@ -90,7 +94,7 @@ internal sealed class SimulatedClient(
         int? transaction = round.Kind == RoundKind.Pipeline ? null : history.Operations.Count;
         foreach (var command in round.Commands)
         {
-            _waiting.Enqueue(history.Call(number, _machine!, command, transaction, plan.IsWeak));
+            _waiting.Enqueue(history.Call(number, Machine!, command, transaction, plan.IsWeak));
             if (transaction is null)
                 _expected.Enqueue(null);
         }
@@ -122,7 +126,7 @@ internal sealed class SimulatedClient(
     private IEnumerable<string[]> Draw(int count)
     {
         for (var left = count; left > 0; left--)
-            yield return workload.Draw(number, _machine!.Clock.NowMs);
+            yield return workload.Draw(number, Machine!.Clock.NowMs);
     }
 
     private bool TryConnect()
@@ -136,10 +140,11 @@ internal sealed class SimulatedClient(
             return false;
         // What it was may yet learn that its process has ended, which is no news of the one that comes.
         Leave();
-        _machine = running[random.Next(running.Count)];
-        var connection =
-            new Connection(
-                queue, _machine.Process!, history.NextConnection(), _machine.Clock.NowMs, Delay, plan.Levels);
+        _first = running[random.Next(running.Count)];
+        IClientConnection connection = plan.Resumes
+            ? new ResumingConnection(_first, cluster, queue, random, history, plan.Levels)
+            : new Connection(
+                queue, _first.Process!, history.NextConnection(), _first.Clock.NowMs, Delay, plan.Levels);
         connection.Replied = OnReply;
         connection.Broken = OnBroken;
         _connection = connection;
@@ -158,7 +163,7 @@ internal sealed class SimulatedClient(
             return;
         _expected.Dequeue();
         foreach (var answer in answers!)
-            history.Return(_waiting.Dequeue(), _machine!, answer);
+            history.Return(_waiting.Dequeue(), Machine!, answer);
         _hasFailed |= reply.IsError;
         if (_waiting.Count > 0)
             return;
@@ -188,7 +193,7 @@ internal sealed class SimulatedClient(
 
     private void OnBroken()
     {
-        _connection = null;
+        (_first, _connection) = (Machine, null);
         if (_waiting.Count == 0)
             return;
         _asked++;
@@ -200,7 +205,7 @@ internal sealed class SimulatedClient(
     {
         _expected.Clear();
         while (_waiting.TryDequeue(out var operation))
-            history.Return(operation, _machine!, reply: null);
+            history.Return(operation, Machine!, reply: null);
     }
 
     private void Leave()

@@ -14,7 +14,7 @@ namespace KvStore.Simulator.Cluster;
 /// A client's connection to one process: Tells the store the batches that a socket's would, and has the replies travel
 /// back. It breaks when the process ends, and the client hears of it a little later.
 /// </summary>
-internal sealed class Connection : ClientBatch
+internal sealed class Connection : ClientBatch, IClientConnection
 {
     private readonly EventQueue _queue;
     private readonly NodeProcess _process;
@@ -51,22 +51,25 @@ internal sealed class Connection : ClientBatch
         process.Lifetime.Ended += () => _queue.After(_delay(), Break);
     }
 
-    /// <summary>Called for each reply, in order.</summary>
+    /// <inheritdoc/>
     public Action<Reply>? Replied { get; set; }
 
-    /// <summary>Called once when the connection has come to its end, whichever side ended it.</summary>
+    /// <inheritdoc/>
     public Action? Broken { get; set; }
 
-    /// <summary>Called with the first reply after the hang-up; with null if the node closes instead.</summary>
+    /// <inheritdoc/>
     public Action<Reply?>? Unread { get; set; }
+
+    /// <summary>Set to get the bytes of the replies instead.</summary>
+    public Action<byte[]>? Received { get; set; }
 
     /// <inheritdoc/>
     public override ClientSession Session { get; }
 
-    /// <summary>True once nothing more can be sent.</summary>
+    /// <inheritdoc/>
     public bool IsBroken => _isBroken || !_process.Lifetime.IsAlive;
 
-    /// <summary>Sends whole requests. The replies to the ones before must have come.</summary>
+    /// <inheritdoc/>
     public void Send(ReadOnlyMemory<byte> requests)
     {
         _process.OpenBatches++;
@@ -74,7 +77,7 @@ internal sealed class Connection : ClientBatch
         _queue.After(_delay(), () => Execute(requests), _process.Lifetime);
     }
 
-    /// <summary>The client hangs up; what is under way is executed or not, and its replies reach no client.</summary>
+    /// <inheritdoc/>
     public void HangUp()
     {
         _isBroken = true;
@@ -83,7 +86,7 @@ internal sealed class Connection : ClientBatch
         Release();
     }
 
-    /// <summary>Lets the node know that the client has gone, as the end of a socket's input does.</summary>
+    /// <inheritdoc/>
     public void Close() => _queue.After(
         _delay(),
         () =>
@@ -142,6 +145,8 @@ internal sealed class Connection : ClientBatch
             }
             return;
         }
+        if (Received is { } received)
+            received(replies);
         while (_reader.TryRead(out var reply))
             Replied?.Invoke(reply);
         if (status == BatchStatus.Close)

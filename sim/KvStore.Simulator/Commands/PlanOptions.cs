@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Context;
 using KvStore.Simulator.Plans;
@@ -65,6 +66,8 @@ internal sealed class PlanOptions
         new("--cold") { Description = "Values of a few bytes leave memory, and their reads are slow or fail." };
     private readonly Option<bool> _pipelines =
         new("--pipelines") { Description = "Clients at level leader or above also pipeline transactions." };
+    private readonly Option<bool> _resumes =
+        new("--resumes") { Description = "Clients at level leader or above resume their sessions at other nodes." };
     private readonly Option<bool> _groups =
         new("--groups") { Description = "Two or three groups, and an operator who keeps moving slots between them." };
     private readonly Option<bool> _pins =
@@ -116,7 +119,7 @@ internal sealed class PlanOptions
     [
         _liveness, _groups, _pins, _disasters, _quorum, _linearizable, _leader, _collections, _chunks, _forgets, _calm,
         _upgrades, _bulk, _pipelines, _overload, _resizes, _mishaps, _watch, _modules, _cold, _resets, _losses,
-        _recoveries, _damage, _databases, _protocol20,
+        _recoveries, _damage, _databases, _protocol20, _resumes,
     ];
 
     /// <summary>Gives a command these options.</summary>
@@ -226,6 +229,8 @@ internal sealed class PlanOptions
             plan = ConsensusPlan.Of(plan, level);
         if (parsed.GetValue(_calm) || parsed.GetValue(_resets))
             plan = CalmPlan.Of(plan);
+        if (parsed.GetValue(_resumes))
+            plan = plan with { Workload = plan.Workload with { Resumes = true, Local = LocalCommands.Off } };
         plan = parsed.GetValue(_resets) ? BadLinksPlan.Of(plan) : plan;
         plan = parsed.GetValue(_recoveries) ? RecoveryPlan.Of(plan) : plan;
         plan = parsed.GetValue(_damage) ? DamagePlan.Of(plan) : plan;

@@ -179,7 +179,8 @@ internal sealed record RunPlan
     /// <summary>More clients, which create, drop and list search indexes.</summary>
     [JsonIgnore]
     public WorkloadPlan? IndexClients => Workload.HasIndexClients
-        ? Workload with { Clients = 2, Think = TimeSpan.FromMilliseconds(100), ChangesIndexes = true }
+        // Their changes run on their own node and leave no receipt, so resuming would not help them.
+        ? Workload with { Clients = 2, Think = TimeSpan.FromMilliseconds(100), ChangesIndexes = true, Resumes = false }
         : null;
 
     /// <summary>True unless <c>wait-for-copy</c> is off.</summary>

@@ -80,6 +80,10 @@ internal sealed record WorkloadPlan
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool WantsMultiKeyHistories { get; init; }
 
+    /// <summary>True if its clients resume their sessions, as the client library does.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Resumes { get; init; }
+
     /// <summary>True if two more clients read the same keys at the lower levels, and write some of them.</summary>
     public bool HasWeakClients { get; init; }
 

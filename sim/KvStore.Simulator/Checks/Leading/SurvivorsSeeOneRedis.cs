@@ -16,7 +16,8 @@ namespace KvStore.Simulator.Checks.Leading;
 
 /// <summary>
 /// While one node at a time fails, each command at another node gets exactly one reply, which is no error of the
-/// cluster. A node counts as failed until it has returned (<see cref="Outage"/>).
+/// cluster. A node counts as failed until it has returned (<see cref="Outage"/>). A client that resumes gets that
+/// at any node, its own failed one included.
 /// </summary>
 internal sealed class SurvivorsSeeOneRedis(RunView view) : Invariant(view)
 {
@@ -24,6 +25,8 @@ internal sealed class SurvivorsSeeOneRedis(RunView view) : Invariant(view)
 
     /// <summary>A new cluster has no majority yet. The first loss comes a second after this.</summary>
     private static readonly TimeSpan Forming = TimeSpan.FromSeconds(5);
+
+    private readonly bool[] _resumes = [.. view.Plan.Clients.Select(static client => client.Resumes)];
 
     public override string Name => "survivors see one Redis";
 
@@ -33,7 +36,8 @@ internal sealed class SurvivorsSeeOneRedis(RunView view) : Invariant(view)
 
     public override void OnReturned(ClientOperation operation)
     {
-        if (operation.Call < Forming || View.OutageDuring(operation) is not null || IsAbandoned(operation))
+        var isAtFailedNode = View.OutageDuring(operation) is not null && !_resumes[operation.Client];
+        if (operation.Call < Forming || isAtFailedNode || IsAbandoned(operation))
             return;
         if (operation.Reply is null)
             Fail($"a surviving node closed the connection, or did not reply in time: {operation}");
