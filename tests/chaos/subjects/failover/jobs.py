@@ -88,7 +88,7 @@ class Incidents:
 def run_rounds(cluster, libraries, incidents, arguments):
     restore_leader(cluster, libraries)
     yield incidents.judge("before any failure")
-    for turn, failure in itertools.product(range(1, arguments.rounds + 1), arguments.failures):
+    for turn, failure in itertools.product(range(1, arguments.rounds + 1), arguments.failures or FAILURES[:2]):
         began = time.monotonic()
         fail_leader(cluster, libraries, failure)
         restore_leader(cluster, libraries)

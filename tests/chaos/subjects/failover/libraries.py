@@ -33,13 +33,14 @@ WORKER_HOSTS = (2, 3)
 
 
 class Library:
-    def __init__(self, name, network, work, producer_host=2):
+    def __init__(self, name, network, work, producer_host=2, worker_hosts=WORKER_HOSTS):
         self.name, self.network, self.folder = name, network, work / name
         self.folder.mkdir()
         self.restarts, self.is_producing = 0, True
         for file in ("acknowledged", "failed", "received", "ran"):
             (self.folder / file).touch()
-        self.workers = [self.start(node, "work", str(node)) for node in WORKER_HOSTS]
+        self.worker_hosts = worker_hosts
+        self.workers = [self.start(host, "work", str(index + 2)) for index, host in enumerate(worker_hosts)]
         self.producer = self.start(producer_host, "produce", "job", str(ENDLESS))
 
     def start(self, node, role, *arguments):
@@ -61,9 +62,9 @@ class Library:
 
     def restart_workers(self):
         """Acts as their supervisor. RQ's worker ends at an error such as TIMEOUT."""
-        for index, host in enumerate(WORKER_HOSTS):
+        for index, host in enumerate(self.worker_hosts):
             if self.workers[index].poll() is not None:
-                self.workers[index] = self.start(host, "work", str(host))
+                self.workers[index] = self.start(host, "work", str(index + 2))
                 self.restarts += 1
 
     def exits(self):

@@ -32,6 +32,9 @@ from harness.workloads import (
 from .jobs import FAILURES, run_jobs
 from .libraries import PROGRAMS, Library
 from .lost_machine import lose_machines
+from .messages import lose_messages
+from .resumed import FAILURES as RESUMED_FAILURES
+from .resumed import run_resumed
 from .tail import drop_tail
 
 HOSTS = (1, 2, 3)
@@ -174,6 +177,18 @@ def jobs(arguments, work):
 
 
 @SCENARIOS.add()
+def resumed(arguments, work):
+    """In each of --rounds, the leader has five kinds of faults. Clients of kv proxy and KvClient notice nothing."""
+    return run_resumed(arguments, work)
+
+
+@SCENARIOS.add()
+def messages(_, work):
+    """A follower's links are reset, and then cut. Its subscriber misses no message."""
+    return lose_messages(work)
+
+
+@SCENARIOS.add()
 def tail(arguments, work):
     """A leader with --keys keys loses power amid writes. Its return costs only those writes."""
     return drop_tail(arguments, work)
@@ -182,7 +197,7 @@ def tail(arguments, work):
 def add_options(parser):
     add_seed(parser)
     add_list(parser, "--faults", FAULTS, FAULTS)
-    add_list(parser, "--failures", FAILURES, ("kill", "power-cut"))
+    add_list(parser, "--failures", sorted({*FAILURES, *RESUMED_FAILURES}), ())
     add_list(parser, "--libraries", PROGRAMS, ())
     parser.add_argument("--rounds", type=int, default=20)
     parser.add_argument("--keys", type=int, default=1_000_000, help="for tail")
@@ -196,7 +211,8 @@ def run(arguments, report):
         say(f"seed {arguments.seed}, level {arguments.level}, {arguments.rounds} rounds")
         with report.workspace("failover", parent=arguments.keep) as work, Run(arguments, work) as cluster:
             report.each(rounds(cluster, arguments))
-    for name, scenario in {"lost-machine": lost_machine, "jobs": jobs, "tail": tail}.items():
+    others = {"lost-machine": lost_machine, "jobs": jobs, "resumed": resumed, "messages": messages, "tail": tail}
+    for name, scenario in others.items():
         if name in arguments.scenarios:
             with report.workspace(name, parent=arguments.keep) as work:
                 report.each(scenario(arguments, work))
