@@ -255,9 +255,10 @@ fail_under_jobs() {
 step resumed 90m "no client of kv proxy or KvClient notices ten faults of each kind; needs network namespaces"
 step_resumed() {
   install_packages python3-celery python3-redis python3-rq ruby-sidekiq && install_queue_modules && precompile_node \
+    && quiet micromamba create -y -q -p "$work/queues/arq" -c conda-forge --override-channels arq \
     && quiet dotnet build tests/clients/counters/dotnet -c Release \
     && CLIENT_MODULES="$work/queues" tests/chaos/failover resumed messages --rounds 10 \
-      --libraries bullmq,celery,rq,sidekiq
+      --libraries arq,bullmq,celery,rq,sidekiq
 }
 
 step memory 20m "a full container answers OOM; needs network namespaces"

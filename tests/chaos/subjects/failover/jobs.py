@@ -115,7 +115,7 @@ def run_jobs(arguments, work):
         cluster.await_whole()
         cluster.make_leader(LEADER)
         # Either follower may take over, so both get producers.
-        places = zip(arguments.libraries or PROGRAMS, itertools.cycle(WORKER_HOSTS))
+        places = zip(arguments.libraries or sorted(PROGRAMS.keys() - {"arq"}), itertools.cycle(WORKER_HOSTS))
         libraries = [
             stack.enter_context(contextlib.closing(Library(name, cluster.network, work, host))) for name, host in places
         ]

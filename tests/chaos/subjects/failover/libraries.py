@@ -9,6 +9,8 @@ from harness.build import ROOT
 
 QUEUES = ROOT / "tests/clients/queues"
 PROGRAMS = {
+    # Debian has no arq, so it is in an environment of conda-forge.
+    "arq": [f"{os.environ.get('CLIENT_MODULES')}/arq/bin/python", QUEUES / "arq_jobs.py"],
     "bullmq": ["node", QUEUES / "bullmq_jobs.mjs"],
     "celery": ["/usr/bin/python3", QUEUES / "celery_jobs.py"],
     "rq": ["/usr/bin/python3", QUEUES / "rq_jobs.py"],
@@ -16,13 +18,14 @@ PROGRAMS = {
 }
 # These count the jobs that a library still means to run.
 PENDING = {
+    "arq": ["ZCARD arq:queue"],
     "bullmq": ["LLEN bull:jobs:wait", "LLEN bull:jobs:active"],
     "celery": ["LLEN celery", "HLEN unacked"],
     "rq": ["LLEN rq:queue:default"],
     "sidekiq": ["LLEN queue:default"],
 }
-# Workers report errors only in their logs. BullMQ's programs and RQ's print nothing else.
-ERROR_LINES = {"bullmq": r"\S", "celery": "WARNING/|ERROR|CRITICAL|Error", "rq": r"\S", "sidekiq": "WARN|ERROR|Error"}
+# Workers report errors only in their logs. The other programs print nothing else.
+ERROR_LINES = {"celery": "WARNING/|ERROR|CRITICAL|Error", "sidekiq": "WARN|ERROR|Error"}
 # BullMQ finds a stalled job within two of its checks.
 DRAIN_SECONDS = 70
 # The producer is stopped long before.
@@ -80,7 +83,7 @@ class Library:
     def errors(self):
         """The lines of all logs that report an error."""
         lines = [line for log in self.folder.glob("*.log") for line in log.read_text(errors="replace").splitlines()]
-        return [line for line in lines if re.search(ERROR_LINES[self.name], line)]
+        return [line for line in lines if re.search(ERROR_LINES.get(self.name, r"\S"), line)]
 
     def pending(self, node):
         return sum(node.ask(command) for command in PENDING[self.name])
