@@ -21,9 +21,13 @@ internal sealed class ConnectionState
 
     public bool IsWatching => _watches.Count > 0;
 
+    public bool IsResp3 => _settings.Exists(static setting => setting.Words is ["HELLO", "3"]);
+
     /// <summary>True if the client gets invalidations.</summary>
-    public bool IsTracking => _settings.Exists(static s => s.Name.StartsWith("TRACKING", StringComparison.Ordinal))
-        && _settings.Exists(static setting => setting.Words is ["HELLO", "3"]);
+    public bool IsTracking =>
+        IsResp3 && _settings.Exists(static setting => setting.Name.StartsWith("TRACKING", StringComparison.Ordinal));
+
+    public SubscriberState Subscriber { get; } = new();
 
     /// <summary>True if it has grown beyond its bound.</summary>
     public bool IsTooLarge { get; private set; }
@@ -46,6 +50,7 @@ internal sealed class ConnectionState
             case ("RESET", _):
                 _settings.RemoveAll(static setting => setting.Name.Split(' ')[0] is not ("SETINFO" or "FORWARD"));
                 (_login, _database) = (null, "0");
+                Subscriber.Clear();
                 Unwatch();
                 break;
             case ("CLIENT", "TRACKING") when words[2].Is("OFF"):
@@ -65,6 +70,13 @@ internal sealed class ConnectionState
                 Replace("READONLY", words);
                 break;
         }
+    }
+
+    /// <inheritdoc cref="SubscriberState.Note"/>
+    public void Note(PushKind kind, ReadOnlySpan<byte> value)
+    {
+        Changes += kind == PushKind.Confirmation ? 1 : 0;
+        Subscriber.Note(kind, value);
     }
 
     /// <summary>Notes a SELECT that has been queued.</summary>

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Text;
 
 namespace KvStore.Client;
@@ -41,30 +42,35 @@ internal sealed partial class ResumableSession
             _owesFlush = false;
             return Flush;
         }
-        var (length, replaced) = (0, (byte[]?)null);
-        while (length < _input.Length && Setback == Setback.None && replaced is null)
+        var (length, read, replaced) = (0, 0, (byte[]?)null);
+        while (read < _input.Length && Setback == Setback.None && replaced is null)
         {
-            var rest = _input.Span[length..];
+            var rest = _input.Span[read..];
             var size = _mode == Mode.Opaque ? rest.Length : _scanner.Scan(rest);
             if (size == RespScanner.Malformed)
                 Stop(Setback.Final, "the node has sent an invalid reply");
             if (size <= 0)
                 break;
-            if (_mode == Mode.Opaque || TryPass(rest[..size]))
+            var fate = _mode == Mode.Opaque ? Fate.Passed : SortForSubscriber(rest[..size]);
+            if (fate == Fate.Passed || (fate == Fate.Undecided && TryPass(rest[..size])))
             {
+                if (length < read)
+                    rest[..size].CopyTo(MemoryMarshal.AsMemory(_input.Memory).Span[length..]);
                 length += size;
-                continue;
             }
-            if (length > 0)
-                break;
-            replaced = Consume(rest[..size]);
-            _input.Drop(size);
+            else if (fate == Fate.Undecided)
+            {
+                if (length > 0)
+                    break;
+                replaced = Consume(rest[..size]);
+            }
+            read += size;
             if (_owesFlush && !IsConnecting)
-                return TakeReplies();
+                break;
         }
         var replies = replaced ?? _input.Memory[..length];
-        _input.Drop(length);
-        return replies;
+        _input.Drop(read);
+        return replies.IsEmpty && _owesFlush && !IsConnecting ? TakeReplies() : replies;
     }
 
     private static bool IsEnding(ReadOnlySpan<byte> reply) =>
@@ -118,6 +124,11 @@ internal sealed partial class ResumableSession
             _stateReplies--;
             if (value[0] == '-' && !value.StartsWith("-NOAUTH "u8))
                 Stop(Setback.Refused, TextOf(value));
+        }
+        else if (_awaitsReplay)
+        {
+            RefusedReplays++;
+            Stop(Setback.Refused, TextOf(value));
         }
         else if (_awaitsSession)
         {

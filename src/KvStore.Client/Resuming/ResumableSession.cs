@@ -84,7 +84,7 @@ internal sealed partial class ResumableSession(Func<string> newId)
         (_mode == Mode.Opaque || HasOpaque ? _log.EndOffset : _log.OffsetOf(_log.End)) - _sentOffset;
 
     /// <summary>True until a new connection has the state and the session.</summary>
-    public bool IsConnecting => _isNew || _stateReplies > 0 || _awaitsSession;
+    public bool IsConnecting => _isNew || _stateReplies > 0 || _awaitsReplay || _awaitsSession;
 
     /// <summary>True if its requests can be sent again.</summary>
     public bool HasSession => _mode == Mode.Numbered;
@@ -118,13 +118,14 @@ internal sealed partial class ResumableSession(Func<string> newId)
     /// <summary>Writes the next bytes for the node; false if there are none now.</summary>
     public bool TryTakeOutput(IBufferWriter<byte> output)
     {
-        if (Setback != Setback.None || _stateReplies > 0 || _awaitsSession)
+        if (Setback != Setback.None || _stateReplies > 0 || _awaitsReplay || _awaitsSession)
             return false;
         if (_isNew && TryWriteGreeting(output))
             return true;
         if (!_hasSentArray && TryWriteArray(output))
             return true;
-        var hasWritten = _mode != Mode.Opaque && _sentOffset == _log.OffsetOf(_sent) && Admit(output);
+        var mayAdmit = _mode != Mode.Opaque && _sentOffset == _log.OffsetOf(_sent) && !IsTryingListen;
+        var hasWritten = mayAdmit && Admit(output);
         var end = Math.Min(_mode == Mode.Opaque ? _log.EndOffset : _log.OffsetOf(_sent), _sentOffset + PieceBytes);
         if (end == _sentOffset)
             return hasWritten;
@@ -132,13 +133,14 @@ internal sealed partial class ResumableSession(Func<string> newId)
         _sentOffset = end;
         if (_mode == Mode.Opaque)
             _log.DropBytesBefore(end);
+        WriteListenIfDue(output);
         return true;
     }
 
     /// <summary>Prepares for another connection; false if none could continue this one.</summary>
     public bool TryRestart()
     {
-        if (Setback == Setback.Final || _mode == Mode.Opaque || State.IsTooLarge)
+        if (Setback == Setback.Final || _mode == Mode.Opaque || State.IsTooLarge || !State.Subscriber.CanMove)
             return false;
         if (MayHaveRunSent())
         {
@@ -150,7 +152,7 @@ internal sealed partial class ResumableSession(Func<string> newId)
             (_mode, _doubtEnd) = (Mode.Due, 0);
         (_answered, _sent, _sentOffset) = (_log.First, _log.First, _log.OffsetOf(_log.First));
         (_isNew, _stateReplies, _awaitsSession, Setback) = (true, 0, false, Setback.None);
-        _hasSentArray = false;
+        (_hasSentArray, _owesListen, _isListening, _awaitsReplay) = (false, false, false, false);
         _owesFlush |= State.IsTracking;
         DropInput();
         return !IsWithdrawn || _mode == Mode.Numbered;
@@ -174,8 +176,11 @@ internal sealed partial class ResumableSession(Func<string> newId)
     {
         _isNew = false;
         _stateReplies = State.WriteTo(output);
+        _hasSentArray = _awaitsReplay = State.Subscriber.IsSubscribed;
+        if (_awaitsReplay)
+            State.Subscriber.WriteTo(output);
         if (_mode != Mode.Numbered)
-            return _stateReplies > 0;
+            return IsConnecting;
         RequestWriter.Write(output, "KVRESUME", _id, _log.First - _origin, _doubtEnd - _log.First);
         (_awaitsSession, _acknowledged) = (true, _log.First);
         return true;
@@ -198,15 +203,18 @@ internal sealed partial class ResumableSession(Func<string> newId)
     private bool Admit(IBufferWriter<byte> output)
     {
         var (start, hasWritten) = (_sent, false);
-        for (; _sent < _log.End && _log.OffsetOf(_sent) - _sentOffset < PieceBytes; _sent++)
+        for (; _sent < _log.End && _log.OffsetOf(_sent) - _sentOffset < PieceBytes && !_owesListen; _sent++)
         {
-            if (!ChangesMode(_log[_sent].Verb))
-                continue;
-            if (_answered < _sent)
-                break;
-            hasWritten = ChangeMode(_log[_sent].Verb, output);
-            if (_awaitsSession || _mode == Mode.Opaque)
-                return hasWritten;
+            var verb = _log[_sent].Verb;
+            if (ChangesMode(verb))
+            {
+                if (_answered < _sent)
+                    break;
+                hasWritten = ChangeMode(verb, output);
+                if (IsConnecting || _mode == Mode.Opaque)
+                    return hasWritten;
+            }
+            _owesListen = verb == Verb.Subscription;
         }
         if (_mode != Mode.Numbered || _sent == start || _acknowledged == _log.First)
             return hasWritten;
@@ -217,8 +225,9 @@ internal sealed partial class ResumableSession(Func<string> newId)
 
     private bool ChangesMode(Verb verb) => (_mode, verb) switch
     {
-        (_, Verb.Opaque) or (Mode.Numbered or Mode.Plain, Verb.Login) => true,
-        (Mode.Numbered, _) or (_, Verb.Harmless or Verb.Setting or Verb.Login or Verb.Quit) => false,
+        (_, Verb.Opaque) or (Mode.Numbered or Mode.Plain, Verb.Login or Verb.Subscription) => true,
+        (Mode.Numbered, _) => false,
+        (_, Verb.Harmless or Verb.Setting or Verb.Login or Verb.Subscription or Verb.Quit) => false,
         // Not within a transaction.
         _ => (_mode == Mode.Due || _retriesSession) && (_sent == _log.First || !_log[_sent - 1].IsContinued),
     };
@@ -226,10 +235,13 @@ internal sealed partial class ResumableSession(Func<string> newId)
     private bool ChangeMode(Verb verb, IBufferWriter<byte> output)
     {
         var wasNumbered = _mode == Mode.Numbered;
-        (_mode, _retriesSession) = (verb == Verb.Opaque ? Mode.Opaque : Mode.Due, false);
+        (_mode, _retriesSession) = (Mode.Due, false);
         if (wasNumbered)
             RequestWriter.Write(output, "KVACK", -1);
-        if (verb is Verb.Opaque or Verb.Login)
+        if (verb == Verb.Opaque && TryEndListening(output))
+            return true;
+        _mode = verb == Verb.Opaque ? Mode.Opaque : _mode;
+        if (verb is Verb.Opaque or Verb.Login or Verb.Subscription)
             return wasNumbered;
         (_id, _awaitsSession) = (newId(), true);
         RequestWriter.Write(output, "KVRESUME", _id);

@@ -34,7 +34,10 @@ internal enum Verb : byte
 
     Quit,
 
-    /// <summary>From here on, another node could not continue the connection, as after SUBSCRIBE.</summary>
+    /// <summary>SUBSCRIBE, UNSUBSCRIBE and their kin. They may run again.</summary>
+    Subscription,
+
+    /// <summary>From here on, another node could not continue the connection, as after MONITOR.</summary>
     Opaque,
 }
 
@@ -53,8 +56,8 @@ internal static class Verbs
         (Verb.Unwatch, "DISCARD UNWATCH"),
         (Verb.Watch, "WATCH"),
         (Verb.Quit, "QUIT EXIT"),
-        (Verb.Opaque, "SUBSCRIBE PSUBSCRIBE SSUBSCRIBE UNSUBSCRIBE PUNSUBSCRIBE SUNSUBSCRIBE MONITOR SYNC PSYNC"),
-        (Verb.Opaque, "REPLCONF SHUTDOWN KVSTAGE KVRESUME KVACK KVMARKS POST HOST:"),
+        (Verb.Subscription, "SUBSCRIBE PSUBSCRIBE SSUBSCRIBE UNSUBSCRIBE PUNSUBSCRIBE SUNSUBSCRIBE"),
+        (Verb.Opaque, "MONITOR SYNC PSYNC REPLCONF SHUTDOWN KVSTAGE KVRESUME KVACK KVMARKS KVLISTEN POST HOST:"),
     }.SelectMany(static row => row.Item2.Split(' '), static (row, name) => KeyValuePair.Create(name, row.Item1))
         .ToFrozenDictionary(StringComparer.Ordinal).GetAlternateLookup<ReadOnlySpan<char>>();
 
@@ -72,6 +75,7 @@ internal static class Verbs
         return (verb, isInTransaction) switch
         {
             (Verb.Harmless, false) or (Verb.Multi, false) or (Verb.Exec or Verb.Quit or Verb.Opaque, _) => verb,
+            (Verb.Subscription, _) => isInTransaction ? Verb.Opaque : verb,
             (Verb.Harmless or Verb.Multi or Verb.Watch, true) => Verb.Other,
             // Only an array is sure to have the same words for the node.
             _ when request[0] != '*' && request.ContainsAny("\"'"u8) => Verb.Opaque,

@@ -34,9 +34,11 @@ internal sealed class MessageRelay : ISubscriptionsHost
     private readonly OperatorLog _log;
     private readonly CausalInbox _inbox;
     private readonly MessageBacklog _backlog;
+    private readonly Bookmarks _bookmarks;
     private readonly PublishedMessages.Collector _collector = new();
     private readonly bool _isClusterMode;
     private long _countedBytes;
+    private int _collected;
     private bool _isForwardQueued;
 
     public MessageRelay(IActorRef store, Shard shard, OperatorLog log, bool isClusterMode)
@@ -44,12 +46,16 @@ internal sealed class MessageRelay : ISubscriptionsHost
         (_store, _shard, _replica, _log, _isClusterMode) = (store, shard, shard.Replica, log, isClusterMode);
         Subscriptions = new Subscriptions(this);
         OtherGroups = new(Subscriptions, _replica.Administration.Settings.MessageBytes, SendOutside, QueueForward);
-        _backlog = new(shard.Peers.Send);
+        (_backlog, _bookmarks) = (new(shard.Peers.Send), Subscriptions.Bookmarks);
+        (_bookmarks.Self, _bookmarks.TrySettle) = (() => _replica.Incarnation, TrySettle);
         Subscriptions.Peers.Forgotten = _backlog.OnSubscribersForgotten;
-        Driver = new(store, shard, OtherGroups, _backlog);
+        Driver = new(store, shard, OtherGroups, _backlog) { Met = _bookmarks.Recent.Meet };
         var causality = _replica.Leadership.Causality;
         // A loading node answers no reads, so its subscribers cannot see an old value.
-        _inbox = new(position => !_replica.Ready || causality.Covers(position), causality.Fetch, Deliver, OnMissed);
+        _inbox = new(position => !_replica.Ready || causality.Covers(position), causality.Fetch, Deliver, OnMissed)
+        {
+            PassedOver = _bookmarks.Recent.PassOver,
+        };
     }
 
     /// <summary>The subscribers of this node.</summary>
@@ -92,6 +98,7 @@ internal sealed class MessageRelay : ISubscriptionsHost
     public void Tick()
     {
         _inbox.Tick(_replica.ElapsedMs);
+        _bookmarks.Tick(_replica.ElapsedMs);
         if (_replica.Upgrades.Active >= ProtocolVersion.Terms)
             _backlog.Tick(_replica.Incarnation, _replica.ElapsedMs);
     }
@@ -99,7 +106,7 @@ internal sealed class MessageRelay : ISubscriptionsHost
     /// <inheritdoc/>
     public void Forward(bool isSharded, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message)
     {
-        if (!_shard.Peers.HasOthers)
+        if (!_shard.Peers.HasOthers && _backlog.IsAlone && !_bookmarks.WereUsed)
         {
             _countedBytes = Subscriptions.PublishedBytes;
             return;
@@ -108,6 +115,7 @@ internal sealed class MessageRelay : ISubscriptionsHost
         if (_collector.Length + PublishedMessages.Collector.SizeOf(channel, message) > maxBytes)
             Send();
         _collector.Add(isSharded, channel, message);
+        _bookmarks.Next = (_replica.Incarnation, RecentMessages.CountOf(_backlog.NextOfGroup, ++_collected));
         // The window must see them, and a receiver delivers a batch in one turn.
         if (Subscriptions.PublishedBytes - _countedBytes >= PeerLinks.MarkBytes)
             Send();
@@ -128,6 +136,8 @@ internal sealed class MessageRelay : ISubscriptionsHost
         var batch = new PublishedBatch(_replica.Incarnation, Number: 0, position, _collector.Take());
         batch = _backlog.AddForGroup(batch with { Dependencies = _replica.Groups.Dependencies.Position });
         _shard.Peers.Broadcast(batch);
+        _bookmarks.Recent.Add(batch, _replica.ElapsedMs);
+        _collected = 0;
         Driver.CountBroadcast(Subscriptions.PublishedBytes - _countedBytes);
         _countedBytes = Subscriptions.PublishedBytes;
     }
@@ -149,19 +159,18 @@ internal sealed class MessageRelay : ISubscriptionsHost
         _store.Tell(ForwardMessages.Instance, _store);
     }
 
+    // Nodes of other groups number their batches for each receiver.
+    private bool TrySettle()
+    {
+        Send();
+        return _replica.Upgrades.Active >= ProtocolVersion.Terms && !_replica.Groups.IsRouting;
+    }
+
     private void OnMissed(IncarnationId sender)
     {
         if (Subscriptions.CloseAll() is > 0 and var count)
             _log.MessagesMissed(count, Driver.NameOf(sender));
     }
 
-    // Cluster clients subscribe to keyspace events in every group.
-    private void Deliver(PublishedBatch batch)
-    {
-        foreach (var message in PublishedMessages.Read(batch.Messages.Span))
-        {
-            Subscriptions.Deliver(
-                message.IsSharded, message.Channel, message.Content, _isClusterMode && message.IsKeyEvent);
-        }
-    }
+    private void Deliver(PublishedBatch batch) => _bookmarks.Deliver(batch, _isClusterMode, _replica.ElapsedMs);
 }

@@ -36,6 +36,9 @@ public sealed class CausalInbox(
     private readonly Dictionary<IncarnationId, Sender> _senders = [];
     private int _waiting;
 
+    /// <summary>Called with a sender and a number, if its batches up to that one will not come.</summary>
+    public Action<IncarnationId, long>? PassedOver { get; init; }
+
     /// <summary>Delivers or queues a batch.</summary>
     public void Receive(PublishedBatch batch, long nowMs)
     {
@@ -62,7 +65,10 @@ public sealed class CausalInbox(
         ArgumentNullException.ThrowIfNull(mark);
         var sender = Hear(mark.Sender, nowMs);
         if (mark.Dropped > sender.LastNumber)
+        {
             sender.LastNumber = sender.Skipped = mark.Dropped;
+            PassedOver?.Invoke(mark.Sender, mark.Dropped);
+        }
         if (sender.Skipped > mark.Confirmed)
             missed(mark.Sender);
         (sender.Repeats, sender.Skipped) = (true, 0);

@@ -23,6 +23,12 @@ public sealed class MessageBacklog(Action<IncarnationId, PeerMessage> send)
     // No number for another group is higher, so a node that was forgotten goes on above its earlier ones.
     private long _lastOutside;
 
+    /// <summary>True if it knows no other node, not even an absent one.</summary>
+    public bool IsAlone => _receivers.Count == 0;
+
+    /// <summary>The number of the next batch for the group.</summary>
+    public long NextOfGroup => _lastOfGroup + 1;
+
     /// <summary>Notes the live nodes. A new one gets the batches from now on.</summary>
     public void SetNodes(IEnumerable<IncarnationId> members, IEnumerable<IncarnationId> outsiders, long nowMs)
     {

@@ -41,6 +41,16 @@ internal sealed class PushEncoder
         return Keep(format);
     }
 
+    /// <summary>A subscriber's position.</summary>
+    public byte[] Position(ReplyFormat format, ReadOnlySpan<byte> position)
+    {
+        if (_encoded[(int)format] is { } known)
+            return known;
+        _writer.Begin(format);
+        PushReplies.Position(_writer, "kvposition"u8, position);
+        return Keep(format);
+    }
+
     /// <summary>A line for monitors.</summary>
     public byte[] Line(ReplyFormat format, ReadOnlySpan<byte> line)
     {

@@ -76,6 +76,19 @@ internal static class PushReplies
         reply.Bulk(message);
     }
 
+    /// <summary>A position of <see cref="Bookmarks"/>.</summary>
+    public static void Position(ReplyWriter reply, ReadOnlySpan<byte> what, ReadOnlySpan<byte> position)
+    {
+        if (reply.Format == ReplyFormat.Text)
+        {
+            reply.Simple([.. what, .. Rest(position)]);
+            return;
+        }
+        reply.Push(2);
+        reply.Bulk(what);
+        reply.Bulk(position);
+    }
+
     private static byte[] Number(int count) => [(byte)' ', .. System.Text.Encoding.ASCII.GetBytes($"{count}")];
 
     private static byte[] Word(ReadOnlySpan<byte> value) =>

@@ -1,6 +1,7 @@
 using System.Text;
 using KvStore.Commands.Values;
 using KvStore.Core.Memory;
+using KvStore.Protocol.Peer;
 using KvStore.Serving.Sessions;
 using KvStore.Serving.Views;
 
@@ -46,6 +47,9 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
 
     /// <summary>Counts the pushes that wait.</summary>
     public PushMemory Memory { get; set; } = new(new(), static () => []);
+
+    /// <summary>Lets subscribers go on at another node.</summary>
+    public Bookmarks Bookmarks => field ??= new(this);
 
     /// <summary>True while a connection is told of every command.</summary>
     internal bool HasMonitors => _monitors.Count > 0;
@@ -98,13 +102,49 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
         {
             if (skipsClusterClients && !session.WantsForwarding)
                 continue;
-            Push(session, _encoder.Message(session.PushFormat, kind, channel, message));
+            if (Bookmarks.Admits(session))
+                Push(session, _encoder.Message(session.PushFormat, kind, channel, message));
             receivers++;
         }
         if (!isSharded)
             receivers += DeliverByPattern(channel, message, skipsClusterClients);
         CloseOverrun();
+        Bookmarks.EndMessage();
         return receivers;
+    }
+
+    /// <inheritdoc/>
+    public byte[] BeginPositions(ClientSession session)
+    {
+        ArgumentNullException.ThrowIfNull(session);
+        return Bookmarks.Begin(session);
+    }
+
+    /// <inheritdoc/>
+    public void EndPositions(ClientSession session) => Bookmarks.End(session);
+
+    /// <inheritdoc/>
+    public bool TryResume(ClientSession session, ReadOnlySpan<byte> position)
+    {
+        ArgumentNullException.ThrowIfNull(session);
+        return Bookmarks.TryResume(session, position);
+    }
+
+    /// <summary>Sends a message to one connection, for each of its subscriptions that matches.</summary>
+    internal void DeliverTo(ClientSession session, PublishedMessage message)
+    {
+        var kind = message.IsSharded ? SubscriptionKind.ShardChannel : SubscriptionKind.Channel;
+        _encoder.Begin();
+        if (Of(kind).Of(message.Channel).Contains(session) && Bookmarks.Admits(session))
+            Push(session, _encoder.Message(session.PushFormat, kind, message.Channel, message.Content));
+        foreach (var pattern in message.IsSharded ? [] : Of(SubscriptionKind.Pattern).NamesOf(session))
+        {
+            _encoder.Begin();
+            if (GlobPattern.IsMatch(pattern, message.Channel) && Bookmarks.Admits(session))
+                Push(session, _encoder.PatternMessage(session.PushFormat, pattern, message.Channel, message.Content));
+        }
+        CloseOverrun();
+        Bookmarks.EndMessage();
     }
 
     /// <inheritdoc/>
@@ -260,7 +300,8 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
             {
                 if (skipsClusterClients && !session.WantsForwarding)
                     continue;
-                Push(session, _encoder.PatternMessage(session.PushFormat, pattern, channel, message));
+                if (Bookmarks.Admits(session))
+                    Push(session, _encoder.PatternMessage(session.PushFormat, pattern, channel, message));
                 receivers++;
             }
         }
@@ -304,8 +345,13 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
         Leave(session);
     }
 
-    private void Count(ClientSession session) => session.Subscribed(new SubscriptionCounts(
-        CountOf(session, SubscriptionKind.Channel),
-        CountOf(session, SubscriptionKind.Pattern),
-        CountOf(session, SubscriptionKind.ShardChannel)));
+    private void Count(ClientSession session)
+    {
+        session.Subscribed(new SubscriptionCounts(
+            CountOf(session, SubscriptionKind.Channel),
+            CountOf(session, SubscriptionKind.Pattern),
+            CountOf(session, SubscriptionKind.ShardChannel)));
+        if (!session.IsSubscribed)
+            Bookmarks.End(session);
+    }
 }

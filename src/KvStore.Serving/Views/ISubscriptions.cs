@@ -48,6 +48,15 @@ public interface ISubscriptions
     /// <summary>Takes a name from a connection, which need not have subscribed to it.</summary>
     void Unsubscribe(ClientSession session, SubscriptionKind kind, ReadOnlySpan<byte> name);
 
+    /// <summary>Tells a subscriber its position among the messages from now on, and returns the present one.</summary>
+    byte[] BeginPositions(ClientSession session);
+
+    /// <summary>Stops telling it.</summary>
+    void EndPositions(ClientSession session);
+
+    /// <summary>Sends a subscriber the messages after a position; false if this node may lack some.</summary>
+    bool TryResume(ClientSession session, ReadOnlySpan<byte> position);
+
     /// <summary>Queues an encoded message for one connection, or closes the connection if its queue is full.</summary>
     void Send(ClientSession session, byte[] message);
 

@@ -91,7 +91,7 @@ internal sealed partial class ResumingStream
     {
         if (_node is null || _session.IsConnecting)
             return;
-        if (_watched != _node && _session.HasSession)
+        if (_watched != _node && (_session.HasSession || _session.State.Subscriber.IsSubscribed))
             Dialer.WatchClosely(_watched = _node);
         if (_trouble is not { ConnectedAt: null } trouble || _session.Setback != Setback.None)
             return;
@@ -160,7 +160,8 @@ internal sealed partial class ResumingStream
             trouble.WasRefused |= setback != Setback.None;
             (trouble.IsReported, _isFirst) = (trouble.IsReported || _isFirst, false);
             var isNeedless = isOver && setback == Setback.None && _nodes.ReconnectsItself && _session.IsWithoutDoubt;
-            if (_end is not null || _hasEndedRequests || isNeedless || !_session.TryRestart())
+            var isHopeless = _hasEndedRequests || _session.RefusedReplays >= _nodes.Count;
+            if (_end is not null || isHopeless || isNeedless || !_session.TryRestart())
                 throw End(new(cause, error));
             return (trouble, isOver && (interruption?.MayStay ?? setback == Setback.Ended));
         }

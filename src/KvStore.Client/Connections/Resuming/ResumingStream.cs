@@ -127,7 +127,8 @@ internal sealed partial class ResumingStream : Stream
 
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        if (WantsToMove && IsIdle)
+        // A subscriber stays, because the next node may not be able to continue.
+        if (WantsToMove && Read(static self => self._session is { IsIdle: true, State.Subscriber.IsSubscribed: false }))
             Interrupt("another node leads", mayStay: true);
         bool maySend;
         lock (_gate)

@@ -10,6 +10,7 @@ internal static class PubSubTable
     private static readonly CommandGroup Group = CommandGroup.PubSub;
     private const CommandFlags Publishes = CommandFlags.PubSub | Always | Fast;
     private const CommandFlags Subscribes = CommandFlags.PubSub | NoScript | Always | Subscribed;
+    private const CommandFlags Listens = NoScript | NoMulti | NoAuth | Always | AllowBusy | Subscribed | Extension;
     private const CommandFlags Asks = CommandFlags.PubSub | Always;
 
     public static CommandSpec[] Commands { get; } =
@@ -78,6 +79,12 @@ internal static class PubSubTable
             "[shardchannel [shardchannel ...]]",
             "Stop listening on shard channels")
             .With(keys: [KeyUse.NotKey]),
+        new(Group, "kvlisten", -1, Listens, NoKey, SubscriptionCommands.Listen)
+        {
+            Traits = CommandTraits.NeedsNoPermission,
+            Syntax = "[position|OFF]",
+            Summary = "Have a subscriber told its position, or resume from one",
+        },
         new(Group, "pubsub", -2, None, NoKey, ContainerCommands.Container)
         {
             Summary = "A container for Pub/Sub introspection commands",

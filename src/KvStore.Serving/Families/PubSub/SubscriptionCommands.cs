@@ -1,3 +1,4 @@
+using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Protocol.Resp;
 using KvStore.Serving.Messaging;
@@ -29,6 +30,46 @@ internal static class SubscriptionCommands
 
     public static void UnsubscribeSharded(ref CommandContext context) =>
         Unsubscribe(ref context, SubscriptionKind.ShardChannel, "sunsubscribe"u8);
+
+    /// <summary>KVLISTEN. The head of Bookmarks.cs has the mechanism.</summary>
+    public static void Listen(ref CommandContext context)
+    {
+        var (subscriptions, session) = (context.Subscriptions, context.Session);
+        if (context.Count == 1)
+        {
+            PushReplies.Position(context.Reply, "kvlisten"u8, subscriptions.BeginPositions(session));
+        }
+        else if (context.Count > 2)
+        {
+            context.Refuse(Errors.Syntax);
+        }
+        else if (Ascii.EqualsIgnoreCase(context[1], "OFF"u8))
+        {
+            subscriptions.EndPositions(session);
+            context.Reply.Ok();
+        }
+        else if (!MayGetEvents(subscriptions, session) && subscriptions.TryResume(session, context[1]))
+        {
+            PushReplies.Position(context.Reply, "kvlisten"u8, []);
+        }
+        else
+        {
+            context.Refuse("ERR this node may lack messages after that position");
+        }
+    }
+
+    // Each node makes its own keyspace events and invalidations, so they have no position.
+    private static bool MayGetEvents(ISubscriptions subscriptions, ClientSession session)
+    {
+        return subscriptions.NamesOf(session, SubscriptionKind.Channel).Any(static name => IsOfEvents(name))
+            || subscriptions.NamesOf(session, SubscriptionKind.Pattern).Any(MayMatchEvents);
+
+        static bool IsOfEvents(ReadOnlySpan<byte> name) => name.StartsWith("__key"u8) || name.StartsWith("__redis"u8);
+
+        static bool MayMatchEvents(byte[] pattern) =>
+            IsOfEvents(pattern) || (pattern.IndexOfAny("*?[\\"u8) is >= 0 and var at
+                && ("__key"u8.StartsWith(pattern.AsSpan(0, at)) || "__redis"u8.StartsWith(pattern.AsSpan(0, at))));
+    }
 
     private static void Subscribe(ref CommandContext context, SubscriptionKind kind, ReadOnlySpan<byte> what)
     {
