@@ -1,9 +1,5 @@
-using System.Buffers;
-using System.Text;
-
 namespace KvStore.Client.Tests;
 
-/// <summary>A subscriber's session. A blank stands for a line end, and a tilde for a blank.</summary>
 public sealed class ResumedSubscriberTests
 {
     private const string Subscribe = "*2 $9 SUBSCRIBE $1 c ", Listen = "*1 $8 KVLISTEN ";
@@ -15,12 +11,12 @@ public sealed class ResumedSubscriberTests
     public void The_next_node_goes_on_from_the_last_position_and_the_owner_sees_only_messages()
     {
         Begin();
-        Receive(Message + Position(2) + Message + Position(3)).ShouldBe(Message + Message);
+        _session.Receive(Message + Position(2) + Message + Position(3)).ShouldBe(Message + Message);
 
         _session.TryRestart().ShouldBeTrue();
 
-        Send("").ShouldBe("*2 $9 subscribe $1 c *2 $8 KVLISTEN $16 sender__count__3 ");
-        Receive(Subscribed + Message + "*2 $8 kvlisten $0  " + Message + Position(4)).ShouldBe(Message);
+        _session.Send("").ShouldBe("*2 $9 subscribe $1 c *2 $8 KVLISTEN $16 sender__count__3 ");
+        _session.Receive(Subscribed + Message + "*2 $8 kvlisten $0  " + Message + Position(4)).ShouldBe(Message);
     }
 
     [Theory]
@@ -29,8 +25,8 @@ public sealed class ResumedSubscriberTests
     public void It_ends_with_its_node_while_the_owner_has_something_beyond_the_position(string sent, string received)
     {
         Begin();
-        Send(sent);
-        Receive(received).ShouldBe(received);
+        _session.Send(sent);
+        _session.Receive(received).ShouldBe(received);
 
         _session.TryRestart().ShouldBeFalse();
     }
@@ -40,9 +36,9 @@ public sealed class ResumedSubscriberTests
     {
         Begin();
         _session.TryRestart();
-        Send("");
+        _session.Send("");
 
-        Receive(Subscribed + "-ERR~lacks ").ShouldBeEmpty();
+        _session.Receive(Subscribed + "-ERR~lacks ").ShouldBeEmpty();
 
         (_session.Setback, _session.RefusedReplays).ShouldBe((Setback.Refused, 1));
     }
@@ -50,52 +46,27 @@ public sealed class ResumedSubscriberTests
     [Fact]
     public void A_server_without_positions_is_asked_once_and_its_error_is_hidden()
     {
-        Send(Subscribe + Subscribe).ShouldBe(Subscribe + Listen);
-        Receive(Subscribed + "-ERR~unknown~command ").ShouldBe(Subscribed);
+        _session.Send(Subscribe + Subscribe).ShouldBe(Subscribe + Listen);
+        _session.Receive(Subscribed + "-ERR~unknown~command ").ShouldBe(Subscribed);
 
-        Send("").ShouldBe(Subscribe);
+        _session.Send("").ShouldBe(Subscribe);
     }
 
     [Fact]
     public void Positions_end_before_the_bytes_pass_unread()
     {
         Begin();
-        Send("*1 $7 MONITOR ").ShouldBe("*2 $8 KVLISTEN $3 OFF ");
-        Receive(Position(2) + "+OK ").ShouldBeEmpty();
+        _session.Send("*1 $7 MONITOR ").ShouldBe("*2 $8 KVLISTEN $3 OFF ");
+        _session.Receive(Position(2) + "+OK ").ShouldBeEmpty();
 
-        Send("").ShouldBe("*1 $7 MONITOR ");
+        _session.Send("").ShouldBe("*1 $7 MONITOR ");
     }
 
     private static string Position(int count) => $"*2 $10 kvposition $16 sender__count__{count} ";
 
-    private static byte[] Bytes(string text) =>
-        Encoding.ASCII.GetBytes(text.Replace(" ", "\r\n", StringComparison.Ordinal).Replace('~', ' '));
-
-    private static string Text(ArrayBufferWriter<byte> bytes) =>
-        Encoding.ASCII.GetString(bytes.WrittenSpan).ReplaceLineEndings(" ");
-
     private void Begin()
     {
-        Send(Subscribe).ShouldBe(Subscribe + Listen);
-        Receive(Subscribed + "*2 $8 kvlisten $16 sender__count__1 ").ShouldBe(Subscribed);
-    }
-
-    private string Send(string requests)
-    {
-        _session.Add(Bytes(requests));
-        var output = new ArrayBufferWriter<byte>();
-        while (_session.TryTakeOutput(output))
-            output.WrittenCount.ShouldBeInRange(1, 1000);
-        return Text(output);
-    }
-
-    private string Receive(string replies)
-    {
-        var (bytes, passed) = (Bytes(replies), new ArrayBufferWriter<byte>());
-        bytes.CopyTo(_session.GetInput());
-        _session.OnInput(bytes.Length);
-        while (_session.TakeReplies() is { IsEmpty: false } taken)
-            passed.Write(taken.Span);
-        return Text(passed);
+        _session.Send(Subscribe).ShouldBe(Subscribe + Listen);
+        _session.Receive(Subscribed + "*2 $8 kvlisten $16 sender__count__1 ").ShouldBe(Subscribed);
     }
 }

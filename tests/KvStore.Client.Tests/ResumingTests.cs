@@ -56,6 +56,24 @@ public sealed class ResumingTests
             .ShouldBe(("n1:1,n2:2", "a,b", false));
     }
 
+    [Fact]
+    public async Task A_connection_that_sends_nothing_keeps_its_node()
+    {
+        using var node = Node(static _ => ":1\r\n");
+        var time = new VirtualTime();
+        await using var client = new KvClient(new KvClientOptions { Endpoints = { node.Endpoint }, Time = time });
+        var nodes = new ClientNodes(client, isShared: false);
+        await using var stream = new ResumingStream(node.Endpoint, client.Options, nodes);
+        var reading = stream.ReadRepliesAsync();
+        SpinWait.SpinUntil(() => !stream.IsRecovering, TimeSpan.FromMinutes(1)).ShouldBeTrue();
+
+        time.Advance(TimeSpan.FromMinutes(1));
+        await stream.WriteAsync("*1\r\n$4\r\nPING\r\n"u8.ToArray());
+
+        (await reading).ToArray().ShouldBe([.. "+PONG\r\n"u8]);
+        stream.Moves.ShouldBe(1);
+    }
+
     // It knows no command of the session yet.
     private static FakeNode Node(Func<string, string> answer) => new(request => request.Split(' ')[0] switch
     {

@@ -9,6 +9,9 @@ internal static class ProxyConnection
 {
     private const int IdleBytes = 4 * 1024, BusyBytes = 64 * 1024;
 
+    /// <summary>A node's default. While the client does not read, the stream cannot move to another node.</summary>
+    private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(60);
+
     /// <summary>Returns when either side has ended.</summary>
     public static async Task RunAsync(Socket client, ProxyNodes nodes, KvClientOptions options)
     {
@@ -18,9 +21,12 @@ internal static class ProxyConnection
         try
         {
             while (true)
-                await client.SendAsync(await stream.ReadRepliesAsync());
+            {
+                var sending = client.SendAsync(await stream.ReadRepliesAsync());
+                _ = sending.IsCompleted ? await sending : await sending.AsTask().WaitAsync(WriteTimeout, options.Time);
+            }
         }
-        catch (IOException)
+        catch (Exception error) when (error is IOException or TimeoutException)
         {
             // A Redis client knows what a closed connection means: its unanswered commands may have run.
         }

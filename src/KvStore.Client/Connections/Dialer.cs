@@ -5,11 +5,23 @@ using System.Security.Authentication;
 
 namespace KvStore.Client;
 
+/// <summary>When TCP gives a connection up after about the leader timeout.</summary>
+internal enum Vigilance
+{
+    /// <summary>Never, since no other node could continue it.</summary>
+    Low,
+
+    /// <summary>While it has nothing to send. Otherwise a node that stops reading would count as lost.</summary>
+    WhenIdle,
+
+    Always,
+}
+
 /// <summary>Opens the stream of a connection.</summary>
 internal static class Dialer
 {
     // A connection that waits in a blocking command cannot PING, so only TCP notices that the node's host is gone.
-    private const int KeepAliveSeconds = 5;
+    private const int KeepAliveSeconds = 5, UsualProbes = 9;
 
     private const int TcpUserTimeout = 18;
 
@@ -47,11 +59,8 @@ internal static class Dialer
         }
     }
 
-    /// <summary>
-    /// Has TCP give a connection up after about the leader timeout, however busy the node is. That is too soon for a
-    /// connection whose commands cannot be sent again.
-    /// </summary>
-    public static void WatchClosely(Stream stream)
+    /// <summary>Sets how soon TCP gives a connection up whose machine is silent.</summary>
+    public static void Watch(Stream stream, Vigilance from, Vigilance to)
     {
         if (SocketOf(stream) is not { } socket)
             return;
@@ -59,10 +68,14 @@ internal static class Dialer
         {
             if (socket.ProtocolType != ProtocolType.Tcp)
                 return;
-            _ = KeepAliveProbes.Enable(socket, idleSeconds: 1, intervalSeconds: 1, retries: 1);
+            if (to == Vigilance.Low)
+                _ = KeepAliveProbes.Enable(socket, KeepAliveSeconds, KeepAliveSeconds, UsualProbes);
+            else if (from == Vigilance.Low)
+                _ = KeepAliveProbes.Enable(socket, idleSeconds: 1, intervalSeconds: 1, retries: 1);
             // Probes are sent only while no data is unacknowledged.
+            var limitMs = BitConverter.GetBytes(to == Vigilance.Always ? SilentMs : 0);
             if (OperatingSystem.IsLinux())
-                socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, TcpUserTimeout, BitConverter.GetBytes(SilentMs));
+                socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, TcpUserTimeout, limitMs);
         }
         catch (Exception error) when (error is SocketException or ObjectDisposedException)
         {

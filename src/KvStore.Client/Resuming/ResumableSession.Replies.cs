@@ -145,7 +145,7 @@ internal sealed partial class ResumableSession
 
     private void OnSession(ReadOnlySpan<byte> reply)
     {
-        _awaitsSession = false;
+        (_awaitsSession, _isLoggedIn) = (false, !reply.StartsWith("-NOAUTH "u8));
         if (reply[0] == ':')
         {
             if (_mode == Mode.Due)
@@ -182,6 +182,7 @@ internal sealed partial class ResumableSession
         if (reply[0] == '-' && (isCutShort || reply.StartsWith("-ERR Protocol error"u8)))
             Stop(Setback.Final, problem: null);
         _shown = Math.Max(_shown, ++_answered);
+        _isAstray = request.IsContinued && (_isAstray || (request.Verb == Verb.Multi && reply[0] == '-'));
         if (!request.IsContinued && !isCutShort)
             _log.DropBefore(_answered);
     }

@@ -32,6 +32,9 @@ internal sealed partial class ResumableSession(Func<string> newId)
     /// <summary>The output leaves in pieces of this size.</summary>
     private const int PieceBytes = 64 * 1024;
 
+    /// <summary>It keeps no more than this of a client that may not have logged in.</summary>
+    private const int StrangerBytes = 1024 * 1024;
+
     private readonly RequestLog _log = new();
     private Mode _mode;
     private long _answered;
@@ -51,6 +54,12 @@ internal sealed partial class ResumableSession(Func<string> newId)
     private bool _awaitsSession;
     private bool _retriesSession;
     private bool _hasSentArray;
+
+    // Whether the last KVRESUME has found a login; null before the first, and after a new attempt to log in.
+    private bool? _isLoggedIn;
+
+    // A node has refused a MULTI, so the requests that the log takes for its transaction run one by one.
+    private bool _isAstray;
 
     private enum Mode
     {
@@ -83,6 +92,19 @@ internal sealed partial class ResumableSession(Func<string> newId)
     public long UnsentBytes =>
         (_mode == Mode.Opaque || HasOpaque ? _log.EndOffset : _log.OffsetOf(_log.End)) - _sentOffset;
 
+    /// <summary>How many bytes have been sent, and may not have been read.</summary>
+    public long UnansweredBytes => _sentOffset - _log.OffsetOf(_answered);
+
+    /// <summary>True if it takes no more requests until it knows that its client has logged in.</summary>
+    public bool AwaitsAdmission => _isLoggedIn is null && _mode != Mode.Opaque && KeptBytes > StrangerBytes;
+
+    /// <summary>True if it has more of a request or transaction than a node would take.</summary>
+    public bool HoldsTooMuch =>
+        KeptBytes > RespScanner.MaxBytes || (_isLoggedIn == false && KeptBytes > 2 * StrangerBytes);
+
+    /// <summary>True if it has something that another node can continue.</summary>
+    public bool IsWorthMoving => _mode == Mode.Numbered || (_mode != Mode.Opaque && State.Subscriber.IsSubscribed);
+
     /// <summary>True until a new connection has the state and the session.</summary>
     public bool IsConnecting => _isNew || _stateReplies > 0 || _awaitsReplay || _awaitsSession;
 
@@ -104,13 +126,19 @@ internal sealed partial class ResumableSession(Func<string> newId)
     /// <summary>Set to end the session, and not send the unanswered requests again, unless they have run.</summary>
     public bool IsWithdrawn { get; set; }
 
+    private long KeptBytes => _log.EndOffset - _log.OffsetOf(_log.First);
+
     private bool HasOpaque => _log.End > _log.First && _log[_log.End - 1].Verb == Verb.Opaque;
 
     /// <summary>Takes the owner's requests, in any pieces.</summary>
     public void Add(ReadOnlySpan<byte> requests) => _log.Add(requests);
 
     /// <summary>Has the next requests run without a session, if none is in doubt.</summary>
-    public void GoPlain() => _mode = _mode == Mode.Due ? Mode.Plain : _mode;
+    public void GoPlain()
+    {
+        if (_mode == Mode.Due)
+            (_mode, _isLoggedIn) = (Mode.Plain, _isLoggedIn ?? true);
+    }
 
     /// <summary>Tries a session again before the next request.</summary>
     public void EndPlain() => _retriesSession = _mode == Mode.Plain;
@@ -140,7 +168,9 @@ internal sealed partial class ResumableSession(Func<string> newId)
     /// <summary>Prepares for another connection; false if none could continue this one.</summary>
     public bool TryRestart()
     {
-        if (Setback == Setback.Final || _mode == Mode.Opaque || State.IsTooLarge || !State.Subscriber.CanMove)
+        if (Setback == Setback.Final || _mode == Mode.Opaque || _isAstray)
+            return false;
+        if (State.IsTooLarge || !State.Subscriber.CanMove)
             return false;
         if (MayHaveRunSent())
         {
@@ -158,8 +188,9 @@ internal sealed partial class ResumableSession(Func<string> newId)
         return !IsWithdrawn || _mode == Mode.Numbered;
     }
 
+    // Until MULTI is answered, it is not known that the requests after it are only queued.
     private static bool MayRunAgain(LoggedRequest request) =>
-        request.IsContinued || request.Verb is not (Verb.Other or Verb.Exec);
+        request.Verb != Verb.Multi && (request.IsContinued || request.Verb is not (Verb.Other or Verb.Exec));
 
     // A read counts too, because the node may have kept its reply.
     private bool MayHaveRunSent()
@@ -216,6 +247,9 @@ internal sealed partial class ResumableSession(Func<string> newId)
             }
             _owesListen = verb == Verb.Subscription;
         }
+        // The rest of a long first request is taken only if the node gives a session.
+        if (AwaitsAdmission && _answered == _log.End && _mode == Mode.Due)
+            return ChangeMode(Verb.Other, output);
         if (_mode != Mode.Numbered || _sent == start || _acknowledged == _log.First)
             return hasWritten;
         _acknowledged = _log.First;
@@ -238,6 +272,8 @@ internal sealed partial class ResumableSession(Func<string> newId)
         (_mode, _retriesSession) = (Mode.Due, false);
         if (wasNumbered)
             RequestWriter.Write(output, "KVACK", -1);
+        if (verb == Verb.Login && _isLoggedIn == false)
+            _isLoggedIn = null;
         if (verb == Verb.Opaque && TryEndListening(output))
             return true;
         _mode = verb == Verb.Opaque ? Mode.Opaque : _mode;

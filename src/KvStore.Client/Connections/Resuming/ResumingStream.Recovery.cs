@@ -35,6 +35,9 @@ internal sealed record FailOver(KvEndpoint From, KvEndpoint? To, string Cause, T
 /// <content>Finds the next node.</content>
 internal sealed partial class ResumingStream
 {
+    /// <summary>A node's socket takes this much, even if the node does not read.</summary>
+    private const int SureWindowBytes = 32 * 1024;
+
     /// <summary>A node waits up to 5 s for a leader before it answers KVRESUME.</summary>
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(6);
 
@@ -54,7 +57,7 @@ internal sealed partial class ResumingStream
     private ITimer? _handshake;
     private Interruption? _interruption;
     private (long Since, TimeSpan Interval)? _plain;
-    private Stream? _watched;
+    private (Stream? Node, Vigilance Level) _watched;
 
     private TimeProvider Clock => _options.TimeoutClock;
 
@@ -86,13 +89,12 @@ internal sealed partial class ResumingStream
             End(new(Cause));
     }
 
-    // Under the gate, after each reply.
+    // Under the gate, after each reply and before each send.
     private void NoteProgress()
     {
         if (_node is null || _session.IsConnecting)
             return;
-        if (_watched != _node && (_session.HasSession || _session.State.Subscriber.IsSubscribed))
-            Dialer.WatchClosely(_watched = _node);
+        UpdateVigilance(_node);
         if (_trouble is not { ConnectedAt: null } trouble || _session.Setback != Setback.None)
             return;
         trouble.ConnectedAt = Clock.GetTimestamp();
@@ -102,6 +104,16 @@ internal sealed partial class ResumingStream
         trouble.IsReported = true;
         var failOver = new FailOver(trouble.From, Endpoint, trouble.Cause, Clock.GetElapsedTime(trouble.Since));
         _nodes.OnFailOver(failOver);
+    }
+
+    private void UpdateVigilance(Stream node)
+    {
+        var from = _watched.Node == node ? _watched.Level : Vigilance.Low;
+        var to = !_session.IsWorthMoving ? Vigilance.Low
+            : _session.UnansweredBytes < SureWindowBytes ? Vigilance.Always : Vigilance.WhenIdle;
+        if (to != from)
+            Dialer.Watch(node, from, to);
+        _watched = (node, to);
     }
 
     private void RetrySessionIfDue()

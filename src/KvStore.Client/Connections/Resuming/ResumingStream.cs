@@ -25,6 +25,7 @@ internal sealed partial class ResumingStream : Stream
     private Stream? _node;
     private bool _isSending;
     private Stream? _sendingTo;
+    private Stream? _broken;
     private bool _endsRequests;
     private bool _hasEndedRequests;
     private TaskCompletionSource? _room;
@@ -130,15 +131,17 @@ internal sealed partial class ResumingStream : Stream
         // A subscriber stays, because the next node may not be able to continue.
         if (WantsToMove && Read(static self => self._session is { IsIdle: true, State.Subscriber.IsSubscribed: false }))
             Interrupt("another node leads", mayStay: true);
-        bool maySend;
+        bool maySend, holdsTooMuch;
         lock (_gate)
         {
             if (_end is { } end)
                 return ValueTask.FromException(end);
             _session.Add(buffer.Span);
             RetrySessionIfDue();
-            maySend = TryBeginSending();
+            (maySend, holdsTooMuch) = (TryBeginSending(), _session.HoldsTooMuch);
         }
+        if (holdsTooMuch)
+            return ValueTask.FromException(End(new("the request is too long")));
         if (maySend)
             _ = SendAsync();
         lock (_gate)
@@ -201,20 +204,27 @@ internal sealed partial class ResumingStream : Stream
         {
             var replies = _session.TakeReplies();
             NoteProgress();
+            var maySend = TryBeginSending();
+            if (_room is not null && HasRoom())
+                GiveRoom();
             if (!replies.IsEmpty || _session.Setback != Setback.None)
-                return (replies, null, default, TryBeginSending());
-            return (default, _node, _session.GetInput(), TryBeginSending());
+                return (replies, null, default, maySend);
+            return (default, _node, _session.GetInput(), maySend);
         }
     }
 
     // While it looks for a node, the caller keeps its later requests, which are then known not to have run.
-    private bool HasRoom() => _node is not null && _session.UnsentBytes <= MaxUnsentBytes;
+    private bool HasRoom() =>
+        _node is not null && _node != _broken && _session is { UnsentBytes: <= MaxUnsentBytes, AwaitsAdmission: false };
 
     private bool TryBeginSending()
     {
-        if (_isSending || _node is null || _hasEndedRequests)
+        if (_isSending || _node is null || _node == _broken || _hasEndedRequests)
             return false;
-        if (!_session.TryTakeOutput(_output))
+        var hasOutput = _session.TryTakeOutput(_output);
+        // A connection without any state is ready without a reply.
+        NoteProgress();
+        if (!hasOutput)
         {
             _hasEndedRequests = _endsRequests && _session is { UnsentBytes: 0, IsConnecting: false };
             if (!_hasEndedRequests)
@@ -229,6 +239,7 @@ internal sealed partial class ResumingStream : Stream
         var node = _sendingTo;
         while (node is not null)
         {
+            var isBroken = false;
             try
             {
                 if (_output.Length > 0)
@@ -239,11 +250,12 @@ internal sealed partial class ResumingStream : Stream
             catch (Exception error) when (IsLoss(error))
             {
                 // The reader gets the node's last replies, and then the same failure.
+                isBroken = true;
             }
             lock (_gate)
             {
                 _output.Drop(_output.Length);
-                _isSending = false;
+                (_isSending, _broken) = (false, isBroken ? node : _broken);
                 node = TryBeginSending() ? _sendingTo : null;
                 _output.Release();
                 if (HasRoom())
