@@ -184,14 +184,14 @@ public sealed partial class CommandDispatcher
     }
 
     // False for a batch that resumes: a suspended command may already have been sent at the old levels.
-    private static bool TryBegin(CommandBatch batch, ClientSession session)
+    private bool TryBegin(CommandBatch batch, ClientSession session)
     {
         if (batch.Next != 0 || session.Command.IsResumed)
             return false;
         session.UpdateLevels();
         session.Batch = default;
         if (session is { IsResumable: true, Remote: null })
-            NumberedCommands.TakeAcknowledgements(batch, session);
+            _numbered.TakeAcknowledgements(batch, session);
         return true;
     }
 

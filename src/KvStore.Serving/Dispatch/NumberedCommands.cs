@@ -31,13 +31,14 @@ internal sealed class NumberedCommands(Bindings bindings)
     private const int MaxReadBytes = 4096;
 
     /// <summary>Takes the acknowledgements out of a new batch. They have neither a number nor a reply.</summary>
-    public static void TakeAcknowledgements(CommandBatch batch, ClientSession session)
+    public void TakeAcknowledgements(CommandBatch batch, ClientSession session)
     {
         var kept = 0;
         for (var at = 0; at < batch.Count; at++)
         {
+            // The session must not end ahead of its commands, which would then run without receipts.
             if (batch[at] is { ArgumentCount: 2, Command: CommandSpec spec } && spec.Has(CommandTraits.Acknowledges)
-                && AsciiInteger.TryParse(batch.Argument(at, 1), out var number))
+                && AsciiInteger.TryParse(batch.Argument(at, 1), out var number) && (number >= 0 || kept == 0))
                 Acknowledge(session, number);
             else
                 batch.Move(at, kept++);
@@ -51,6 +52,8 @@ internal sealed class NumberedCommands(Bindings bindings)
         var session = context.Session;
         if (session.Numbering!.HasLostRequest)
             return End(ref context, Errors.Resume(Errors.LeaderLost));
+        if (command.Role == TransactionRole.Executes)
+            session.Numbering.HasSecretTransaction = !AllQueued(session, static spec => KindOf(spec) != KeptAs.Lost);
         // One that has begun has passed this already.
         if (session.Numbering.Replay is not { } replay || session.Command.IsResumed
             || session.Routes is { HasReplies: true } || command.Resolve(context.Arguments) is not { } spec)
@@ -118,6 +121,8 @@ internal sealed class NumberedCommands(Bindings bindings)
             session.Closing |= batch.Next < batch.Count;
             return;
         }
+        if (!session.Closing && spec is { IsScript: true })
+            DisarmError(batch);
         if (spec is null || (session.Transaction is not null && spec.Role == TransactionRole.Queued))
             numbering.Journal.Add(numbering.Number, KeptAs.Nothing);
         else if (!session.Closing || numbering.Binding is { HasWritten: true })
@@ -128,13 +133,30 @@ internal sealed class NumberedCommands(Bindings bindings)
         numbering.Number++;
     }
 
-    private static void Acknowledge(ClientSession session, long number)
+    private void Acknowledge(ClientSession session, long number)
     {
         if (number >= 0)
+        {
             session.Numbering?.Acknowledge(number);
-        else
-            session.Numbering = null;
+            return;
+        }
+        bindings.End(session.Numbering?.Binding);
+        session.Numbering = null;
     }
+
+    // A client would take a script's own error for the end of its connection, and send the script again.
+    private static void DisarmError(CommandBatch batch)
+    {
+        var reply = batch.Output.Written[^batch.Reply.WrittenBytes..];
+        if (!IsEnding(reply))
+            return;
+        byte[] error = [.. "ERR "u8, .. reply[1..^2]];
+        batch.Reply.Rollback();
+        batch.Reply.Error(error);
+    }
+
+    private static bool IsEnding(ReadOnlySpan<byte> reply) =>
+        reply.StartsWith("-RESUME "u8) || reply.StartsWith("-RENEW "u8);
 
     private static void Journal(CommandSpec spec, CommandBatch batch, Numbering numbering)
     {
@@ -142,6 +164,8 @@ internal sealed class NumberedCommands(Bindings bindings)
         var (kind, number) = (KindOf(spec), numbering.Number);
         if (number < numbering.Journal.End)
             return;
+        if (spec.Role == TransactionRole.Executes && numbering.HasSecretTransaction)
+            kind = KeptAs.Lost;
         if (kind != KeptAs.Reply)
         {
             numbering.Journal.Add(number, kind);
@@ -180,8 +204,7 @@ internal sealed class NumberedCommands(Bindings bindings)
     private static void EndReplayed(CommandBatch batch, Replay replay, Numbering numbering)
     {
         var reply = batch.Output.Written[^batch.Reply.WrittenBytes..];
-        var isEnding = reply.StartsWith("-RESUME "u8) || reply.StartsWith("-RENEW "u8);
-        if (replay.Read(out var hash) == KeptAs.Hash && !isEnding
+        if (replay.Read(out var hash) == KeptAs.Hash && !IsEnding(reply)
             && XxHash3.HashToUInt64(reply) != BinaryPrimitives.ReadUInt64BigEndian(hash))
         {
             batch.Reply.Rollback();

@@ -25,6 +25,9 @@ public sealed class Connections
 
     internal Stages Stages { get; } = new();
 
+    /// <summary>False under protocol 20, where every change of leader loses a watch, and EXEC answers nil.</summary>
+    internal bool ReportsLostWatches => _views.Replica.Upgrades.Active >= ProtocolVersion.Terms;
+
     /// <summary>Releases what the store keeps for a connection that has ended.</summary>
     public void End(ClientSession session)
     {
@@ -52,7 +55,7 @@ public sealed class Connections
     {
         if (session.Watch is { } watch)
             _watched.Remove(watch);
-        session.Watch = null;
+        (session.Watch, session.EarlierMarks) = (null, null);
     }
 
     /// <summary>Whether a watched key has changed; null if no node can tell. Expires keys that are due.</summary>
@@ -61,7 +64,7 @@ public sealed class Connections
         if (session.Watch is not { IsBroken: false } watch)
             return session.Watch is not null;
         if (watch.IsLost || watch.LacksMarks)
-            return null;
+            return ReportsLostWatches ? null : true;
         foreach (var name in watch.Keys)
         {
             var key = StorageKey.Parse(name);

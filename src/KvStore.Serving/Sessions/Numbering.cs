@@ -39,6 +39,9 @@ internal sealed class Numbering(ClientSession owner, UInt128 session, ulong tick
     /// <summary>True if commands may have run on another node whose replies will not come.</summary>
     public bool HasLostRequest { get; set; }
 
+    /// <summary>True if the last EXEC has had a command whose reply may be a secret.</summary>
+    public bool HasSecretTransaction { get; set; }
+
     public void Acknowledge(long number)
     {
         Acknowledged = Math.Max(Acknowledged, Math.Min(number, Number));

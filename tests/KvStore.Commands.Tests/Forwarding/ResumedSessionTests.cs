@@ -1,6 +1,8 @@
+using System.Text;
 using KvStore.Commands.Tests.Routing;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.MutationStreams;
+using KvStore.Protocol.Peer;
 
 namespace KvStore.Commands.Tests.Forwarding;
 
@@ -105,6 +107,43 @@ public sealed class ResumedSessionTests : IDisposable
         other.Resp("GETDEL own:key").ShouldBe(ReplyLost);
 
         first.Resp("INCR n").ShouldBe(":1");
+    }
+
+    [Theory]
+    [InlineData("n1")]
+    [InlineData("n2")]
+    public void A_transaction_with_a_secret_reply_leaves_it_out_of_the_receipts(string node)
+    {
+        var client = Begin(node);
+        var sent = new List<byte>();
+        _nodes.Net.Loses = (_, _, message) =>
+        {
+            sent.AddRange(message is Mutations ? PeerCodec.Encode(message) : []);
+            return false;
+        };
+
+        var password = client.Resp("MULTI", "ACL GENPASS", "ACL USERS", "EXEC", "INCR n").Split(' ')[5];
+
+        password.Length.ShouldBe(64);
+        Encoding.Latin1.GetString([.. sent]).ShouldNotBeNullOrEmpty();
+        Encoding.Latin1.GetString([.. sent]).ShouldNotContain(password);
+    }
+
+    [Fact]
+    public void A_session_does_not_end_ahead_of_its_commands()
+    {
+        Begin("n1").Resp("INCR n", "KVACK -1").ShouldStartWith(":1 -ERR KVACK");
+
+        Resume("n2", "0 2", ":1").Resp("INCR n").ShouldBe(":1");
+    }
+
+    [Fact]
+    public void Commands_that_a_client_has_passed_over_cannot_be_resumed()
+    {
+        Begin("n1");
+        Resume("n1", "1000000 1", ":0");
+
+        _nodes.Connect("n1").Resp("KVRESUME id 0 1000001").ShouldStartWith("-ERR the session has gone on");
     }
 
     [Fact]

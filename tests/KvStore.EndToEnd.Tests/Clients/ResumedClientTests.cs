@@ -27,6 +27,9 @@ public sealed class ResumedClientTests
         await using var plain = new KvClient($"127.0.0.1:{port},resumesSessions=false");
         var pops = Task.WhenAll(own.ExecuteAsync("BLPOP", "jobs", 0), plain.ExecuteAsync("BLPOP", "jobs", 0));
 
+        const string Script = "redis.call('incr', 'runs') return redis.error_reply('RENEW the lease')";
+        (await Should.ThrowAsync<KvErrorException>(own.ExecuteAsync("EVAL", Script, 0))).Code.ShouldBe("ERR");
+        ((long)await own.GetAsync("runs")).ShouldBe(1);
         using var subscriber = await SubscribeAsync(port);
         var survivor = cluster.Nodes.First(node => node != leader);
         await using var publisher = new KvClient($"127.0.0.1:{survivor.GatewayPort}");

@@ -127,7 +127,7 @@ internal sealed class Router(
         if (isTransaction && session.Watch is { } watch && MustAbort(watch))
         {
             context.Connections.Discard(session);
-            if (watch.IsBroken)
+            if (watch.IsBroken || !context.Connections.ReportsLostWatches)
                 context.Reply.NullArray();
             else
                 context.Reply.Error(Errors.WatchLost);

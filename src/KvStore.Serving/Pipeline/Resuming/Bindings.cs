@@ -72,12 +72,13 @@ internal sealed class Bindings(Replica replica)
     }
 
     /// <summary>Gives a session to a connection, whose earlier one ends.</summary>
-    public Binding Bind(UInt128 id, long first, ClientSession session)
+    public Binding Bind(UInt128 id, long acknowledged, long first, ClientSession session)
     {
         FollowTerm();
         End(session.Binding);
         Revoke(id);
         var binding = session.Binding = _all[id] = new(id, first, replica.Writes.Receipts);
+        binding.Acknowledge(acknowledged);
         binding.Ticket = binding.Announce();
         return binding;
     }

@@ -16,7 +16,7 @@ namespace KvStore.Serving.Pipeline.Resuming;
 internal static class Resumption
 {
     /// <summary>No client has more unanswered commands, and no answer more entries.</summary>
-    private const long MaxCommands = 1 << 22;
+    private const long MaxCommands = 1 << 20;
 
     /// <summary>Runs on the leader.</summary>
     public static void Resume(ref CommandContext context)
@@ -31,7 +31,7 @@ internal static class Resumption
             return;
         }
         var binding = count == 0 || kept is not null
-            ? context.Bindings.Bind(id, Math.Max(first, kept?.End ?? 0), context.Session)
+            ? context.Bindings.Bind(id, first, Math.Max(first, kept?.End ?? 0), context.Session)
             : null;
         if (binding is null)
         {
@@ -64,7 +64,7 @@ internal static class Resumption
 
     /// <summary>KVACK that no batch has consumed.</summary>
     public static void Acknowledge(ref CommandContext context) =>
-        context.Reply.Error("ERR KVACK takes the number of a command, and follows the reply to KVRESUME"u8);
+        context.Reply.Error("ERR KVACK needs a session, and a number; -1 must follow the last reply"u8);
 
     /// <summary>KVMARKS.</summary>
     public static void Mark(ref CommandContext context)
