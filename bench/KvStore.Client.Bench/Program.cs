@@ -1,5 +1,6 @@
 // KvStore.Client beside StackExchange.Redis, in turns on one node, so that both meet the same noise.
-//   dotnet run -c Release --project bench/KvStore.Client.Bench -- [HOST:PORT] [ROUNDS]
+// With "sessions", its peer is a KvClient that resumes none.
+//   dotnet run -c Release --project bench/KvStore.Client.Bench -- [HOST:PORT] [ROUNDS] [sessions]
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
@@ -15,6 +16,7 @@ var waits = new ConcurrentBag<TimeSpan>();
 await using var store = new KvClient(endpoint);
 await using var connection = await ConnectionMultiplexer.ConnectAsync(endpoint);
 var redis = connection.GetDatabase();
+await using var plain = args is [_, _, "sessions"] ? new KvClient($"{endpoint},resumesSessions=false") : null;
 (string Name, int Callers, int AtOnce)[] loads =
 [
     ("1 caller", 1, 1),
@@ -23,10 +25,12 @@ var redis = connection.GetDatabase();
 ];
 (string Name, Func<Task> Theirs, Func<Task> Ours)[] commands =
 [
-    ("SET", () => redis.StringSetAsync("bench", value), () => store.SetAsync("bench", value)),
-    ("GET", () => redis.StringGetAsync("bench"), () => store.GetAsync("bench")),
+    ("SET", () => plain?.SetAsync("bench", value) ?? redis.StringSetAsync("bench", value),
+        () => store.SetAsync("bench", value)),
+    ("GET", () => (Task?)plain?.GetAsync("bench") ?? redis.StringGetAsync("bench"), () => store.GetAsync("bench")),
 ];
-Console.WriteLine("commands a second, medians         StackExchange.Redis   KvStore.Client");
+var peer = plain is null ? "StackExchange.Redis" : "without sessions";
+Console.WriteLine($"commands a second, medians       {peer,21}   KvStore.Client");
 Console.WriteLine("(p50 and p99 of a call in µs)");
 foreach (var (load, callers, atOnce) in loads)
 {

@@ -15,6 +15,8 @@ public sealed class GuideTests
         "dotnet run -v m -c Release --project src/KvStore.Host -- local",
         TwoGroups,
         "dotnet pack ",
+        // It runs until it is stopped. ResumedClientTests has it.
+        "kv proxy --listen ",
         "export KvStore__Seeds=",
     ];
 

@@ -13,14 +13,17 @@ namespace KvStore.Simulator.Tests.Runs;
 public static class SavedPlanTests
 {
     /// <summary>The only excuses that a plan may need.</summary>
-    private static readonly Dictionary<string, string> Allowed = new()
+    private static readonly Dictionary<string, string[]> Allowed = new()
     {
-        ["a-merged-write-may-replace-a-collected-key"] = "a merged write replaced a collected key",
+        ["a-merged-write-may-replace-a-collected-key"] = ["a merged write replaced a collected key"],
         ["a-crash-loop-behind-a-broken-link-does-not-stop-collection"] =
-            "a crash or a second rebuild interrupted a return",
+            ["a crash or a second rebuild interrupted a return"],
         ["a-slow-disk-beside-a-crash-loop-does-not-stop-collection"] =
-            "a crash or a second rebuild interrupted a return",
-        ["an-empty-node-loads-from-an-old-leader-that-fails-again"] = "a merge ended a stable period",
+            ["a crash or a second rebuild interrupted a return"],
+        ["an-empty-node-loads-from-an-old-leader-that-fails-again"] = ["a merge ended a stable period"],
+        // The old copy starts alone and writes, which is beyond the fault model. No last copy may go even so.
+        ["an-old-copy-with-a-slow-clock-does-not-overrule-the-majority"] =
+            ["two histories used one version", "a majority lost its data"],
     };
 
     private static string Folder => Path.Combine(AppContext.BaseDirectory, "SavedPlans");
@@ -36,7 +39,7 @@ public static class SavedPlanTests
     }
 
     private static void Pass(string file) =>
-        ExcusesOf(file).Except([Allowed.GetValueOrDefault(Path.GetFileNameWithoutExtension(file))]).ShouldBeEmpty();
+        ExcusesOf(file).Except(Allowed.GetValueOrDefault(Path.GetFileNameWithoutExtension(file), [])).ShouldBeEmpty();
 
     [Trait("Category", "Gate")]
     public sealed class Safety

@@ -82,7 +82,7 @@ internal static class PubSubTable
         new(Group, "kvlisten", -1, Listens, NoKey, SubscriptionCommands.Listen)
         {
             Traits = CommandTraits.NeedsNoPermission,
-            Syntax = "[position|OFF]",
+            Syntax = "[position | OFF]",
             Summary = "Have a subscriber told its position, or resume from one",
         },
         new(Group, "pubsub", -2, None, NoKey, ContainerCommands.Container)
