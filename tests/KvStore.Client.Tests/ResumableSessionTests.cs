@@ -8,7 +8,7 @@ public sealed class ResumableSessionTests
 
     [Theory]
     [InlineData("+OK +QUEUED ", Begin)]
-    [InlineData("", "*4 $8 KVRESUME $2 id $1 0 $1 2 ")]
+    [InlineData("", "*5 $8 KVRESUME $2 id $1 0 $1 2 $1 0 ")]
     [InlineData("-NOPERM~multi :1 ", null)]
     public void An_open_transaction_begins_anew_only_if_its_commands_were_queued(string replies, string? next)
     {

@@ -24,7 +24,8 @@ public sealed class ResumingTests
 
         (await client.IncrementAsync("lost")).ShouldBe(7);
 
-        second.Received.ShouldBe([$"{first.Received[0]} 1 1", "INCRBY lost 1"]);
+        second.Received[0].ShouldStartWith($"{first.Received[0]} 1 1 ");
+        second.Received.Skip(1).ShouldBe(["INCRBY lost 1"]);
         log.Lines.ShouldHaveSingleItem().ShouldStartWith($"Lost the connection to {first.Endpoint}");
     }
 

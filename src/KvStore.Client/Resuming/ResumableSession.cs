@@ -78,6 +78,9 @@ internal sealed partial class ResumableSession(Func<string> newId)
     /// <summary>True to leave a node that answers even a harmless request with LOADING.</summary>
     public bool AvoidsLoading { get; init; }
 
+    /// <summary>For how long the first unanswered request has waited. A blocking one keeps its deadline.</summary>
+    public long WaitedMs { get; set; }
+
     public ConnectionState State { get; } = new();
 
     /// <summary>The node's last word, if it has caused the <see cref="Setback"/>.</summary>
@@ -212,7 +215,7 @@ internal sealed partial class ResumableSession(Func<string> newId)
             State.Subscriber.WriteTo(output);
         if (_mode != Mode.Numbered)
             return IsConnecting;
-        RequestWriter.Write(output, "KVRESUME", _id, _log.First - _origin, _doubtEnd - _log.First);
+        RequestWriter.Write(output, "KVRESUME", _id, _log.First - _origin, _doubtEnd - _log.First, WaitedMs);
         (_awaitsSession, _acknowledged) = (true, _log.First);
         return true;
     }

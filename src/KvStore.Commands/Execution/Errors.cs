@@ -136,6 +136,8 @@ internal static class Errors
 
     public const string ReplyLost = "TIMEOUT the reply was lost with its connection; the command may have been applied";
 
+    public const string LongReadLost = "TIMEOUT the long reply to this read was lost with its connection; ask again";
+
     public static string NotResumable(string cause) => $"ERR sessions cannot be resumed while {cause}";
 
     /// <summary>True for a refusal of a command that may have run.</summary>

@@ -208,7 +208,7 @@ internal sealed class NumberedCommands(Bindings bindings)
             && XxHash3.HashToUInt64(reply) != BinaryPrimitives.ReadUInt64BigEndian(hash))
         {
             batch.Reply.Rollback();
-            batch.Reply.Error(Errors.ReplyLost);
+            batch.Reply.Error(Errors.LongReadLost);
         }
         if (!replay.MoveNext())
             numbering.Replay = null;
@@ -266,6 +266,10 @@ internal sealed class NumberedCommands(Bindings bindings)
             context.Reply.Error(Errors.ReplyLost);
         else
             context.Reply.Relay(reply);
+        // The node of the first attempt may have failed between the flush and the drop of the indexes.
+        context.Spec = spec;
+        if (!spec.HasKeys && reply is [(byte)'+', ..])
+            IndexChanges.DropIfFlushed(in context);
         // This node has not tracked its keys.
         if (session.Tracking is { } tracking)
             context.Tracking.Invalidate(tracking, keys: null);
@@ -277,6 +281,7 @@ internal sealed class NumberedCommands(Bindings bindings)
     {
         context.Reply.Error(error);
         (context.Session.Replies, context.Session.Closing) = (ReplyMode.Sent, true);
+        context.Session.Command.DefinesAt = null;
         return true;
     }
 }

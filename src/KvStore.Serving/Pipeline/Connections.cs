@@ -26,7 +26,7 @@ public sealed class Connections
     internal Stages Stages { get; } = new();
 
     /// <summary>False under protocol 20, where every change of leader loses a watch, and EXEC answers nil.</summary>
-    internal bool ReportsLostWatches => _views.Replica.Upgrades.Active >= ProtocolVersion.Terms;
+    internal bool ReportsLostWatches => _views.Replica.Leadership.UsesTerms;
 
     /// <summary>Releases what the store keeps for a connection that has ended.</summary>
     public void End(ClientSession session)

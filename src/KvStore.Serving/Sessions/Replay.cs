@@ -13,6 +13,9 @@ internal sealed class Replay(byte[] entries, long count, bool isKnown)
 
     public bool IsKnown => isKnown;
 
+    /// <summary>For how long the current command has waited on earlier connections.</summary>
+    public long WaitedMs { get; set; }
+
     /// <summary>True if the current command has run.</summary>
     public bool HasKeptReplies => _at < entries.Length;
 
@@ -29,6 +32,7 @@ internal sealed class Replay(byte[] entries, long count, bool isKnown)
     {
         if (Read(out var bytes) is not null)
             _at += sizeof(int) + bytes.Length;
+        WaitedMs = 0;
         return --Count > 0;
     }
 }

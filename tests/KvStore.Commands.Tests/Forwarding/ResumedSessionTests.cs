@@ -83,6 +83,35 @@ public sealed class ResumedSessionTests : IDisposable
         Resume("n2", "1 1", ":0").Resp("INCR n").ShouldBe(":2");
     }
 
+    [Theory]
+    [InlineData("n1")]
+    [InlineData("n2")]
+    public void A_blocking_command_keeps_its_deadline_and_the_next_has_its_own(string node)
+    {
+        Begin("n3");
+        var client = Resume(node, "0 2 9000", ":0");
+        var startedMs = _nodes.Net.NowMs;
+
+        client.Resp("BLPOP q 10", "BLPOP q 2").ShouldBe("*-1 *-1");
+
+        (_nodes.Net.NowMs - startedMs).ShouldBeInRange(3_000, 3_900);
+    }
+
+    [Theory]
+    [InlineData("GET long", "$5000 ")]
+    [InlineData("APPEND long x", "-TIMEOUT the long reply")]
+    public void A_long_read_before_a_write_is_answered_again_only_if_its_reply_is_the_same(string other, string reply)
+    {
+        _nodes.Connect("n1").Resp("SETRANGE long 4999 x");
+        Begin("n1").Resp("GET long", "INCR n");
+        _nodes.Connect("n1").Resp(other);
+
+        var replies = Resume("n2", "0 2", ":2").Resp("GET long", "INCR n");
+
+        replies.ShouldStartWith(reply);
+        replies.ShouldEndWith(" :1");
+    }
+
     [Fact]
     public void An_acknowledged_command_cannot_be_resumed()
     {

@@ -194,6 +194,7 @@ internal sealed partial class ResumingStream
                 _session.GoPlain();
                 _plain = (Clock.GetTimestamp(), RetryInterval);
             }
+            _session.WaitedMs = (long)Clock.GetElapsedTime(_waitsSince).TotalMilliseconds;
             (_node, Endpoint, Address, Moves) = (node, endpoint, address, Moves + 1);
             _handshake = Clock.CreateTimer(
                 static node => ((Stream)node!).Dispose(), node, HandshakeTimeout, Timeout.InfiniteTimeSpan);

@@ -31,6 +31,9 @@ internal sealed partial class ResumingStream : Stream
     private TaskCompletionSource? _room;
     private IOException? _end;
 
+    // When the first unanswered request became that.
+    private long _waitsSince;
+
     // The reader's own.
     private ReadOnlyMemory<byte> _replies;
 
@@ -136,6 +139,7 @@ internal sealed partial class ResumingStream : Stream
         {
             if (_end is { } end)
                 return ValueTask.FromException(end);
+            _waitsSince = _session.IsIdle ? Clock.GetTimestamp() : _waitsSince;
             _session.Add(buffer.Span);
             RetrySessionIfDue();
             (maySend, holdsTooMuch) = (TryBeginSending(), _session.HoldsTooMuch);
@@ -202,7 +206,9 @@ internal sealed partial class ResumingStream : Stream
     {
         lock (_gate)
         {
+            var answers = _session.Answers;
             var replies = _session.TakeReplies();
+            _waitsSince = _session.Answers > answers ? Clock.GetTimestamp() : _waitsSince;
             NoteProgress();
             var maySend = TryBeginSending();
             if (_room is not null && HasRoom())

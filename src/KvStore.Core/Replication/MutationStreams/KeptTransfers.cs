@@ -1,11 +1,13 @@
 namespace KvStore.Core.Replication.MutationStreams;
 
 /// <summary>
-/// Fetches a peer's <see cref="KeptReplies"/> after this replica has missed receipts: a snapshot and a sync session
-/// bring writes without them.
+/// Fetches the peers' <see cref="KeptReplies"/> after this replica has missed receipts: a snapshot and a sync session
+/// bring writes without them. It asks one after the other, because any of them may have missed the same.
 /// </summary>
 internal sealed class KeptTransfers(ReplicaContext context, Peers peers, MutationStream stream)
 {
+    private readonly HashSet<IncarnationId> _imported = [];
+
     // The mutations whose receipts may be missing; null if none are.
     private VersionVector? _missed;
 
@@ -19,6 +21,8 @@ internal sealed class KeptTransfers(ReplicaContext context, Peers peers, Mutatio
 
     public bool NeedsFlush =>
         _missed is not null && _asked is null && !_hasNoPeer && context is { Stage.IsServing: true, UsesTerms: true };
+
+    public bool IsFetching => _missed is not null && peers.Serving().Any(peers.IsLive);
 
     public void OnMissed(IncarnationId origin, OriginMark mark)
     {
@@ -41,10 +45,14 @@ internal sealed class KeptTransfers(ReplicaContext context, Peers peers, Mutatio
         // The table had the receipts of all that this replica still has.
         if (_hasDropped)
             (_missed, _hasDropped) = (stream.Origins.Vector(), false);
-        var donor = peers.Serving().Where(peers.IsLive).MaxBy(peer => peer.Replica == context.Leader.Leader);
+        var donor = peers.Serving().Where(peer => peers.IsLive(peer) && !_imported.Contains(peer.Replica))
+            .MaxBy(peer => peer.Replica == context.Leader.Leader);
         _hasNoPeer = donor is null;
         if (donor is null)
+        {
+            _missed = _imported.Count > 0 ? null : _missed;
             return;
+        }
         _asked = (donor.Replica, context.ElapsedMs + context.Settings.RequestTimeoutMs);
         _drops = stream.Kept.Drops;
         context.Outbox.SendAtOnce(donor.Replica, new KeptRequest(context.Identity.Incarnation, ++_request));
@@ -87,10 +95,15 @@ internal sealed class KeptTransfers(ReplicaContext context, Peers peers, Mutatio
         if (_missed!.Any(mark => !IsCollected(mark) && theirs[mark.Key].Number < mark.Value.Number))
             return;
         stream.Kept.Import(answer.Receipts.Span, _drops);
-        (_missed, _asked) = (null, null);
+        _imported.Add(answer.Replica);
+        _asked = null;
     }
 
-    private void Restart(VersionVector missed) => (_missed, _asked, _answer, _hasNoPeer) = (missed, null, null, false);
+    private void Restart(VersionVector missed)
+    {
+        (_missed, _asked, _answer, _hasNoPeer) = (missed, null, null, false);
+        _imported.Clear();
+    }
 
     private bool Has(KeyValuePair<IncarnationId, OriginMark> mark) =>
         stream.Origins.AppliedOf(mark.Key) >= mark.Value.Number || IsCollected(mark);

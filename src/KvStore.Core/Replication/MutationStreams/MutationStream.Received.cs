@@ -139,6 +139,8 @@ internal sealed partial class MutationStream
                 advanced = true;
                 _acknowledge.Add(origin);
                 KeptTransfers.OnMissed(origin, mark);
+                // The last of them may be a receipt without an entry, and this replica's own must come after it.
+                context.Clock.Observe(mark.IsClosed ? 0 : mark.Clock);
             }
             advanced |= mark.IsClosed && !progress.IsClosed;
             progress.CoverUpTo(mark);

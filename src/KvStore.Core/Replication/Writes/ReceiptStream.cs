@@ -71,6 +71,9 @@ public sealed class ReceiptStream
         return stamp.Clock;
     }
 
+    /// <summary>True while it fetches receipts that it has missed.</summary>
+    public bool AreComing => _stream.KeptTransfers.IsFetching;
+
     /// <summary>What this replica's mutations say of a session; null if that is unknown.</summary>
     public KeptSession? Find(UInt128 session)
     {

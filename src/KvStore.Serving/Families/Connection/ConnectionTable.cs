@@ -83,7 +83,7 @@ internal static class ConnectionTable
             Traits = CommandTraits.Resumes | CommandTraits.NeedsNoPermission | CommandTraits.SkipsSelectedDatabase
                 | CommandTraits.EndsPause,
             IsSecret = static (_, index) => index == 1,
-            Syntax = "id [first count]",
+            Syntax = "id [first count [milliseconds]]",
             Summary = "Begin a session whose commands run once, or resume it with its unanswered commands",
         },
         new(Group, "kvack", 2, Resuming | Always, NoKey, Resumption.Acknowledge)

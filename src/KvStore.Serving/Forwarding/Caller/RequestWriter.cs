@@ -213,8 +213,7 @@ internal sealed partial class RequestWriter(
     }
 
     /// <summary>Whether any node can check a watch by its marks.</summary>
-    public bool CanCarry(Watch? watch) =>
-        replica.Upgrades.Active >= ProtocolVersion.Terms && watch is not { LacksMarks: true };
+    public bool CanCarry(Watch? watch) => replica.Leadership.UsesTerms && watch is not { LacksMarks: true };
 
     private void WriteWatch(SessionHandle handle)
     {

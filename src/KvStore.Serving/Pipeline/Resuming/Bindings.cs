@@ -4,7 +4,6 @@ using KvStore.Core.Replication;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.MutationStreams;
 using KvStore.Core.Replication.Context;
-using KvStore.Core.Replication.Messages;
 using KvStore.Core.Versioning;
 using KvStore.Serving.Sessions;
 
@@ -49,7 +48,7 @@ internal sealed class Bindings(Replica replica)
     /// <summary>Why a connection's writes would leave no receipts for later leaders; null if they do.</summary>
     public string? Obstacle(ClientSession session)
     {
-        if (replica.Upgrades.Active < ProtocolVersion.Terms)
+        if (!replica.Leadership.UsesTerms)
             return "not all nodes are upgraded";
         if (replica.MayFallBack || replica.CopyWait.Mode == CopyMode.Off)
             return "writes are acknowledged without a majority";

@@ -21,13 +21,18 @@ internal static class Resumption
     /// <summary>Runs on the leader.</summary>
     public static void Resume(ref CommandContext context)
     {
-        if (!TryReadRange(in context, out var first, out var count))
+        if (!TryReadRange(in context, out var first, out var count, out _))
             return;
         var (id, receipts) = (IdOf(in context), context.Replica.Writes.Receipts);
         var kept = receipts.Find(id);
         if (kept is not null && (count == 0 || kept.Acknowledged > first || kept.End > first + count))
         {
             context.Reply.Error("ERR the session has gone on beyond these commands; begin one with a new id"u8);
+            return;
+        }
+        if (kept is null && count > 0 && receipts.AreComing)
+        {
+            context.Reply.Error("TRYAGAIN the leader is fetching the sessions that it has missed"u8);
             return;
         }
         var binding = count == 0 || kept is not null
@@ -51,13 +56,16 @@ internal static class Resumption
     /// <summary>Numbers the connection's commands from now on, and replies how many may have run.</summary>
     public static void Take(ReadOnlySpan<byte> answer, Binding? binding, ref readonly CommandContext context)
     {
-        TryReadRange(in context, out var first, out var count);
+        TryReadRange(in context, out var first, out var count, out var waitedMs);
         var from = ByteReader.OfSpan(answer, "answer to KVRESUME");
         var (ticket, kept) = (from.UInt64(), from.Int32());
         context.Session.Numbering = new(context.Session, IdOf(in context), ticket, binding, firstToRun: first + kept)
         {
             Number = first,
-            Replay = count == 0 ? null : new(from.Take(from.Remaining).ToArray(), count, isKnown: ticket != 0),
+            Replay = count == 0 ? null : new(from.Take(from.Remaining).ToArray(), count, isKnown: ticket != 0)
+            {
+                WaitedMs = waitedMs,
+            },
         };
         context.Reply.Integer(ticket == 0 ? count : kept);
     }
@@ -73,16 +81,19 @@ internal static class Resumption
         context.Reply.Ok();
     }
 
-    private static bool TryReadRange(ref readonly CommandContext context, out long first, out long count)
+    private static bool TryReadRange(
+        ref readonly CommandContext context, out long first, out long count, out long waitedMs)
     {
-        (first, count) = (0, 0);
-        if (context.Count is not (2 or 4))
+        (first, count, waitedMs) = (0, 0, 0);
+        if (context.Count is not (2 or 4 or 5))
             return context.Refuse(Errors.Syntax);
         if (context.Count == 2)
             return true;
         if (!context.TryInteger(2, out first) || !context.TryInteger(3, out count))
             return false;
-        return (first is >= 0 and < long.MaxValue / 2 && count is > 0 and <= MaxCommands)
+        if (context.Count == 5 && !context.TryInteger(4, out waitedMs))
+            return false;
+        return (first is >= 0 and < long.MaxValue / 2 && count is > 0 and <= MaxCommands && waitedMs >= 0)
             || context.Refuse(Errors.NotAnInteger);
     }
 
