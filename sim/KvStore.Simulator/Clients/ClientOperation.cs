@@ -35,6 +35,9 @@ internal sealed class ClientOperation(
     /// <summary>When it was sent.</summary>
     public TimeSpan Call => call;
 
+    /// <summary>Until when its client's own connection was broken on purpose.</summary>
+    public TimeSpan TroubledUntil { get; set; }
+
     /// <summary>What the machine's clock showed then, in Unix milliseconds.</summary>
     public long MachineMsAtCall => machineMsAtCall;
 

@@ -29,6 +29,7 @@ internal sealed class ResumingConnection : IClientConnection
     private readonly ReplyReader _reader = new();
     private Connection? _connection;
     private TimeSpan _nextDelay;
+    private TimeSpan _waitsSince;
     private int _troubles;
     private bool _isHungUp;
 
@@ -50,11 +51,14 @@ internal sealed class ResumingConnection : IClientConnection
 
     public Action<Reply?>? Unread { get; set; }
 
+    /// <summary>Called with the time until which a trouble of its own network lasts.</summary>
+    public Action<TimeSpan>? Troubled { get; init; }
+
     public bool IsBroken { get; private set; }
 
     public void Send(ReadOnlyMemory<byte> requests)
     {
-        _troubles = 0;
+        (_troubles, _waitsSince) = (0, _queue.Now);
         _session.Add(requests.Span);
         SendOutput();
     }
@@ -105,6 +109,7 @@ internal sealed class ResumingConnection : IClientConnection
         {
             _troubles++;
             _nextDelay = TimeSpan.FromMilliseconds(_random.Next(2) * _random.Next(3_000));
+            Troubled?.Invoke(_queue.Now + _nextDelay);
             _queue.After(TimeSpan.FromMicroseconds(_random.Next(5_000)), () => Leave(connection));
         }
         connection.Send(output.WrittenMemory);
@@ -133,6 +138,7 @@ internal sealed class ResumingConnection : IClientConnection
 
     private void OnReply(Reply reply)
     {
+        _waitsSince = _queue.Now;
         if (!_isHungUp)
         {
             Replied?.Invoke(reply);
@@ -167,6 +173,7 @@ internal sealed class ResumingConnection : IClientConnection
             _queue.After(Pause, Reconnect);
             return;
         }
+        _session.WaitedMs = (long)(_queue.Now - _waitsSince).TotalMilliseconds;
         Connect(running[_random.Next(running.Count)]);
         SendOutput();
     }

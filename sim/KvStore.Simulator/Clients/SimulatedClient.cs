@@ -142,7 +142,7 @@ internal sealed class SimulatedClient(
         Leave();
         _first = running[random.Next(running.Count)];
         IClientConnection connection = plan.Resumes
-            ? new ResumingConnection(_first, cluster, queue, random, history, plan.Levels)
+            ? new ResumingConnection(_first, cluster, queue, random, history, plan.Levels) { Troubled = OnTroubled }
             : new Connection(
                 queue, _first.Process!, history.NextConnection(), _first.Clock.NowMs, Delay, plan.Levels);
         connection.Replied = OnReply;
@@ -189,6 +189,12 @@ internal sealed class SimulatedClient(
         Leave();
         EndUnknown();
         queue.After(Think(), Next);
+    }
+
+    private void OnTroubled(TimeSpan until)
+    {
+        foreach (var operation in _waiting.Where(operation => operation.TroubledUntil < until))
+            operation.TroubledUntil = until;
     }
 
     private void OnBroken()

@@ -13,6 +13,11 @@ internal sealed class WaitersAreServed(RunView view) : Invariant(view)
     /// <summary>Allows for a handover and delayed messages.</summary>
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(2.5);
 
+    /// <summary>A client that resumes then opens a link, and waits for two commits instead of one.</summary>
+    private const int DelaysOfResuming = 16;
+
+    private readonly bool[] _resumes = [.. view.Plan.Clients.Select(static client => client.Resumes)];
+
     public override string Name => "waiters are served";
 
     public override bool Applies => View.Plan.Workload.Collections
@@ -26,6 +31,7 @@ internal sealed class WaitersAreServed(RunView view) : Invariant(view)
             return;
         Checked();
         var since = WaitsSince(operation);
+        var limit = Limit + (_resumes[operation.Client] ? DelaysOfResuming * View.Plan.Links.MeanDelay : default);
         var keys = ElementCalls.Sources(operation).Keys;
         foreach (var placement in View.Elements.Last.Values.Where(placement => keys.Contains(placement.Key)))
         {
@@ -33,7 +39,7 @@ internal sealed class WaitersAreServed(RunView view) : Invariant(view)
             if (View.Boundaries.IsBeyond(placement.Written))
                 continue;
             var from = placement.At > since ? placement.At : since;
-            if ((placement.RemovedAt ?? View.Now) - from > Limit)
+            if ((placement.RemovedAt ?? View.Now) - from > limit)
                 Fail($"{operation} waited although {placement.Written} was there from {placement.At}");
         }
     }
@@ -42,5 +48,6 @@ internal sealed class WaitersAreServed(RunView view) : Invariant(view)
     private TimeSpan WaitsSince(ClientOperation operation) => View.Machines.SelectMany(static m => m.Outages)
         .Select(outage => outage.From + TimeSpan.FromMilliseconds(View.Plan.Replica.LeaderTimeoutMs))
         .Append(operation.Call)
+        .Append(operation.TroubledUntil)
         .Max();
 }

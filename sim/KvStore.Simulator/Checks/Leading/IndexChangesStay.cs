@@ -97,7 +97,8 @@ internal sealed class IndexChangesStay(RunView view) : Invariant(view)
             return returned < outage.BackAt || returned > outage.Until ? returned : outage.Until;
         // Other groups know no boundary, and take the change whenever it arrives.
         var isFenced = View.Plan.Groups == 1 && change.Call < outage.SucceededAt;
-        var decided = isFenced ? outage.SucceededAt!.Value + Spreading : outage.Until;
+        var decided = isFenced ? outage.SucceededAt!.Value : outage.Until;
+        decided = decided < TimeSpan.MaxValue - Spreading ? decided + Spreading : decided;
         return decided > returned ? decided : returned;
     }
 

@@ -1,3 +1,4 @@
+using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Simulator.Checks.Answers;
@@ -42,6 +43,9 @@ internal sealed class SurvivorsSeeOneRedis(RunView view) : Invariant(view)
         if (operation.Reply is null)
             Fail($"a surviving node closed the connection, or did not reply in time: {operation}");
         if (MayBeAtLevelOneElsewhere(operation) && Omit("writes at level one that a node of another group has run"))
+            return;
+        var isLongRead = operation.Reply!.ToString().Contains(Errors.LongReadLost, StringComparison.Ordinal);
+        if (isLongRead && Omit("reads above 4 KiB whose key has changed before they are resumed"))
             return;
         if (HasFailed(operation))
             Fail($"a command failed at a surviving node: {operation}");
