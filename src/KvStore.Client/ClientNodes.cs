@@ -7,7 +7,7 @@ internal sealed class ClientNodes(KvClient client, bool isShared) : INodeChoice
 
     public int Count => _options.Endpoints.Count;
 
-    /// <summary>The client then also passes over the nodes that refuse writes, and counts its timeout once.</summary>
+    /// <summary>The client then also skips the nodes that refuse writes, and counts its timeout once.</summary>
     public bool ReconnectsItself => isShared;
 
     public bool ChecksNodes => true;

@@ -2,7 +2,7 @@ using KvStore.Client;
 
 namespace KvStore.Simulator.Cluster;
 
-/// <summary>What a client sends its requests to.</summary>
+/// <summary>A client's connection.</summary>
 internal interface IClientConnection
 {
     /// <summary>Called for each reply, in order.</summary>
@@ -20,7 +20,7 @@ internal interface IClientConnection
     /// <summary>Sends whole requests. The replies to the ones before must have come.</summary>
     void Send(ReadOnlyMemory<byte> requests);
 
-    /// <summary>The client hangs up; what is under way is executed or not, and its replies reach no client.</summary>
+    /// <summary>The client hangs up; requests in flight may run, but their replies reach no client.</summary>
     void HangUp();
 
     /// <summary>Lets the node know that the client has gone, as the end of a socket's input does.</summary>

@@ -2,7 +2,7 @@ using KvStore.Client;
 
 namespace KvStore.Cli.Proxy;
 
-/// <summary>What one node has said last about itself and the leaders.</summary>
+/// <summary>One node's last report of itself and the leaders.</summary>
 internal sealed class NodeProbe(KvEndpoint node, KvClientOptions options) : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace KvStore.Client;
 
-/// <summary>What a node remembers of a connection, as the commands that set it again at another.</summary>
+/// <summary>A connection's settings and watches, as the commands that restore them at another node.</summary>
 internal sealed class ConnectionState
 {
     private const int MaxBytes = 4 * 1024 * 1024;

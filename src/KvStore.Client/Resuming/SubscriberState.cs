@@ -4,7 +4,7 @@ using System.Text;
 
 namespace KvStore.Client;
 
-/// <summary>What a node sends to a subscriber beside the replies to its commands.</summary>
+/// <summary>The kinds of values that a subscriber gets beside ordinary replies.</summary>
 internal enum PushKind
 {
     None,

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace KvStore.Client;
 
-/// <summary>What a request means for its connection.</summary>
+/// <summary>A request's effect on its connection.</summary>
 internal enum Verb : byte
 {
     /// <summary>It must run only once.</summary>

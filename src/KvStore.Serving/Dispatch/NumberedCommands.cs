@@ -16,7 +16,7 @@ namespace KvStore.Serving.Dispatch;
 // 1. KVRESUME runs on the leader, which binds the session to that connection (Resumption). Both ends number the
 //    commands that follow.
 // 2. Each reply goes into a journal until the client acknowledges it. When a command writes, the journal becomes a
-//    receipt among that command's mutations (Binding). So whoever has a write also has the replies up to it. A follower
+//    receipt among that command's mutations (Binding). So a node with a write also has the replies up to it. A follower
 //    sends its journal along with each request.
 // 3. Every replica keeps the last receipts of each session (KeptReplies). A leader has all committed mutations, and so
 //    knows which commands have run. If it has missed or dropped receipts, it says that it does not know.
@@ -24,7 +24,7 @@ namespace KvStore.Serving.Dispatch;
 //    first attempt cannot run. No node repeats such a command: it ends the connection, and the client resumes.
 // 5. The client's new node answers the commands that have run from the receipts, and runs the rest.
 
-/// <summary>What the dispatcher does before and after a command of a resumable session.</summary>
+/// <summary>The dispatcher's steps before and after a command of a resumable session.</summary>
 internal sealed class NumberedCommands(Bindings bindings)
 {
     /// <summary>A longer reply to a read is kept as its hash, since a write replicates the reads before it.</summary>

@@ -25,7 +25,7 @@ public sealed class Bookmarks(Subscriptions subscriptions)
     private readonly PushEncoder _encoder = new();
     private (long Events, long AtMs) _told;
 
-    /// <summary>What this node has delivered.</summary>
+    /// <summary>The batches that this node has delivered.</summary>
     public RecentMessages Recent { get; } = new();
 
     /// <summary>This node's incarnation.</summary>

@@ -59,7 +59,7 @@ public sealed class CausalInbox(
         Release(sender, nowMs);
     }
 
-    /// <summary>Says which of a sender's batches have arrived, and passes over those that never will.</summary>
+    /// <summary>Says which of a sender's batches have arrived, and skips those that never will.</summary>
     public PublishedReceipt Answer(PublishedMark mark, IncarnationId self, long nowMs)
     {
         ArgumentNullException.ThrowIfNull(mark);
@@ -135,7 +135,7 @@ public sealed class CausalInbox(
         /// <summary>True once it has sent a mark. Until then, it may be of a release that repeats no batch.</summary>
         public bool Repeats { get; set; }
 
-        /// <summary>The last batch that was passed over since its last mark.</summary>
+        /// <summary>The last batch that was skipped since its last mark.</summary>
         public long Skipped { get; set; }
 
         public long HeardAtMs { get; set; }

@@ -14,7 +14,7 @@ internal sealed class Watch
     /// <summary>The keys that this node observes.</summary>
     public List<byte[]> Keys { get; } = [];
 
-    /// <summary>What they take, with what it takes to find them.</summary>
+    /// <summary>Their memory, including the index.</summary>
     public long Bytes { get; set; }
 
     /// <summary>True when a watched key has changed: the next transaction is not executed.</summary>

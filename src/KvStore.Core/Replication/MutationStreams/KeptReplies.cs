@@ -2,7 +2,7 @@ using KvStore.Core.Binary;
 
 namespace KvStore.Core.Replication.MutationStreams;
 
-/// <summary>What a replica knows of a resumable session.</summary>
+/// <summary>A replica's record of a resumable session.</summary>
 public sealed class KeptSession
 {
     /// <summary>The receipts with replies that the client may lack, in the order of their arrival.</summary>

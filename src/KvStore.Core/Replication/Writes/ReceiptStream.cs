@@ -74,7 +74,7 @@ public sealed class ReceiptStream
     /// <summary>True while it fetches receipts that it has missed.</summary>
     public bool AreComing => _stream.KeptTransfers.IsFetching;
 
-    /// <summary>What this replica's mutations say of a session; null if that is unknown.</summary>
+    /// <summary>A session's receipts; null if this replica may lack its last.</summary>
     public KeptSession? Find(UInt128 session)
     {
         _stream.KeptTransfers.Settle();
