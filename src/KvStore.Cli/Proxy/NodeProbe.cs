@@ -21,6 +21,9 @@ internal sealed class NodeProbe(KvEndpoint node, KvClientOptions options) : IDis
 
     public bool Leads => Leaders.Contains(Id);
 
+    /// <summary>How many times in a row it has not named the leader that the most nodes follow.</summary>
+    public int Strays { get; set; }
+
     /// <summary>Its error, if the proxy's own login may not ask.</summary>
     public string? Refusal { get; private set; }
 

@@ -16,7 +16,7 @@ internal sealed class ProxyNodes(KvClientOptions options, Terminal terminal) : I
     private readonly Lock _gate = new();
     private volatile NodeProbe? _leader;
     private bool _hasToldRefusal;
-    private (string Text, long At) _lastReport = ("", 0);
+    private readonly Dictionary<(KvEndpoint From, KvEndpoint? To), long> _reportedAt = [];
 
     public int Count => _probes.Length;
 
@@ -47,11 +47,12 @@ internal sealed class ProxyNodes(KvClientOptions options, Terminal terminal) : I
     {
         var text = $"kv: left {failOver.From} ({failOver.Cause}); "
             + (failOver.To is { } to ? $"went on at {to}" : "no node took over");
+        var way = (failOver.From, failOver.To);
         lock (_gate)
         {
-            if (text == _lastReport.Text && terminal.Time.GetElapsedTime(_lastReport.At) < options.FailOverTimeout)
+            if (_reportedAt.TryGetValue(way, out var at) && terminal.Time.GetElapsedTime(at) < options.FailOverTimeout)
                 return;
-            _lastReport = (text, terminal.Time.GetTimestamp());
+            _reportedAt[way] = terminal.Time.GetTimestamp();
             terminal.WriteError($"{text} after {failOver.Pause.TotalMilliseconds:0} ms");
         }
     }
@@ -83,6 +84,8 @@ internal sealed class ProxyNodes(KvClientOptions options, Terminal terminal) : I
         (var former, _leader) = (_leader, leader);
         if (leader is null)
             return;
+        foreach (var probe in _probes)
+            probe.Strays = probe.Leaders.Contains(leader.Id) ? 0 : probe.Strays + 1;
         foreach (var stream in _streams.Keys)
             Guide(stream, leader, isNew: leader != former);
     }
@@ -96,5 +99,8 @@ internal sealed class ProxyNodes(KvClientOptions options, Terminal terminal) : I
         // The kernel of a frozen process keeps its connections alive.
         if (isNew && own != leader && !own.Answers && !stream.IsRecovering)
             stream.Interrupt("it does not answer, and another node leads", mayStay: true);
+        // A subscriber sends nothing that would be refused. One look may fall into a change of leader.
+        else if (own.Strays > 1 && stream is { IsSubscribed: true, IsRecovering: false })
+            stream.Interrupt("it does not follow the leader", mayStay: true);
     }
 }

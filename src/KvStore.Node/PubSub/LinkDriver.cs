@@ -33,9 +33,6 @@ internal sealed class LinkDriver
 
     public PeerLinks Links { get; }
 
-    /// <summary>Called with each live member of the group, again and again.</summary>
-    public required Action<IncarnationId> Met { get; init; }
-
     /// <summary>Counts published messages that were sent to the whole group.</summary>
     public void CountBroadcast(long bytes)
     {
@@ -62,7 +59,6 @@ internal sealed class LinkDriver
         _peers = [.. _shard.Replica.Status.Peers.Where(static p => p.Reachable).Select(static p => p.Replica)];
         _outsiders = [.. _shard.Replica.Groups.LiveOutsiders];
         _backlog.SetNodes(_peers, _outsiders, _shard.Replica.ElapsedMs);
-        Array.ForEach(_peers, Met);
         _otherGroups.SetNodes(_outsiders);
         Links.SetPeers([.. _peers, .. _outsiders]);
         Flush();

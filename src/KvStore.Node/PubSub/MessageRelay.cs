@@ -47,9 +47,8 @@ internal sealed class MessageRelay : ISubscriptionsHost
         Subscriptions = new Subscriptions(this);
         OtherGroups = new(Subscriptions, _replica.Administration.Settings.MessageBytes, SendOutside, QueueForward);
         (_backlog, _bookmarks) = (new(shard.Peers.Send), Subscriptions.Bookmarks);
-        (_bookmarks.Self, _bookmarks.TrySettle) = (() => _replica.Incarnation, TrySettle);
-        Subscriptions.Peers.Forgotten = _backlog.OnSubscribersForgotten;
-        Driver = new(store, shard, OtherGroups, _backlog) { Met = _bookmarks.Recent.Meet };
+        (_bookmarks.Self, _bookmarks.TrySettle) = (_replica.Incarnation, TrySettle);
+        Driver = new(store, shard, OtherGroups, _backlog);
         var causality = _replica.Leadership.Causality;
         // A loading node answers no reads, so its subscribers cannot see an old value.
         _inbox = new(position => !_replica.Ready || causality.Covers(position), causality.Fetch, Deliver, OnMissed)
@@ -67,6 +66,8 @@ internal sealed class MessageRelay : ISubscriptionsHost
     /// <summary>Shares state with the other nodes, and learns how far they have taken the messages.</summary>
     public LinkDriver Driver { get; }
 
+    private IncarnationId Sender => _bookmarks.Self;
+
     /// <summary>Handles a message about subscribers; false for any other.</summary>
     public bool Receive(object message)
     {
@@ -77,7 +78,8 @@ internal sealed class MessageRelay : ISubscriptionsHost
                 _inbox.Receive(lacking.Count > 0 ? batch with { Position = lacking } : batch, _replica.ElapsedMs);
                 return true;
             case PublishedMark mark:
-                _shard.Peers.Send(mark.Sender, _inbox.Answer(mark, _replica.Incarnation, _replica.ElapsedMs));
+                _bookmarks.Recent.Meet(mark.Sender);
+                _shard.Peers.Send(mark.Replica, _inbox.Answer(mark, _replica.Incarnation, _replica.ElapsedMs));
                 return true;
             case PublishedReceipt receipt:
                 _backlog.Receive(receipt);
@@ -100,7 +102,7 @@ internal sealed class MessageRelay : ISubscriptionsHost
         _inbox.Tick(_replica.ElapsedMs);
         _bookmarks.Tick(_replica.ElapsedMs);
         if (_replica.Upgrades.Active >= ProtocolVersion.Terms)
-            _backlog.Tick(_replica.Incarnation, _replica.ElapsedMs);
+            _backlog.Tick(Sender, _replica.Incarnation, _replica.ElapsedMs);
     }
 
     /// <inheritdoc/>
@@ -115,7 +117,7 @@ internal sealed class MessageRelay : ISubscriptionsHost
         if (_collector.Length + PublishedMessages.Collector.SizeOf(channel, message) > maxBytes)
             Send();
         _collector.Add(isSharded, channel, message);
-        _bookmarks.Next = (_replica.Incarnation, RecentMessages.CountOf(_backlog.NextOfGroup, ++_collected));
+        _bookmarks.Next = (Sender, RecentMessages.CountOf(_backlog.NextOfGroup, ++_collected));
         // The window must see them, and a receiver delivers a batch in one turn.
         if (Subscriptions.PublishedBytes - _countedBytes >= PeerLinks.MarkBytes)
             Send();
@@ -133,7 +135,7 @@ internal sealed class MessageRelay : ISubscriptionsHost
         if (_collector.Length == 0)
             return;
         var position = _replica.Leadership.Causality.Position();
-        var batch = new PublishedBatch(_replica.Incarnation, Number: 0, position, _collector.Take());
+        var batch = new PublishedBatch(Sender, Number: 0, position, _collector.Take());
         batch = _backlog.AddForGroup(batch with { Dependencies = _replica.Groups.Dependencies.Position });
         _shard.Peers.Broadcast(batch);
         _bookmarks.Recent.Add(batch, _replica.ElapsedMs);
@@ -146,7 +148,7 @@ internal sealed class MessageRelay : ISubscriptionsHost
     private void SendOutside(IncarnationId node, byte[] messages)
     {
         var seen = VersionVector.Max(_replica.Leadership.Causality.Position(), _replica.Groups.Dependencies.Position);
-        var batch = new PublishedBatch(_replica.Incarnation, Number: 0, VersionVector.Empty, messages);
+        var batch = new PublishedBatch(Sender, Number: 0, VersionVector.Empty, messages);
         _backlog.SendOutside(node, batch with { Dependencies = seen });
         Driver.Links.CountMessages(node, messages.Length);
     }

@@ -7,7 +7,7 @@ namespace KvStore.Protocol.Peer;
 /// The messages between the services of nodes.
 /// <code>
 /// published  sender 8, number 8, position, dependencies, messages to the end
-/// mark       sender 8, serial 8, confirmed 8, dropped 8, last 8
+/// mark       sender 8, replica 8, of the group 1, serial 8, confirmed 8, dropped 8, last 8
 /// receipt    receiver 8, serial 8, received 8, gap 1
 /// named      count 4, each: class 4, name as short text, database 4, key block; then mutations
 /// update     sender 8, receiver 8, epoch 8, receiver's epoch 8, sequence 8, acknowledged 8,
@@ -30,7 +30,9 @@ internal static class ServiceFormats
         new ByteFormat<PeerMessage, PublishedMark>(
             (byte)'*',
             Write,
-            static (ref from) => new(from.Incarnation(), from.Number(), from.Number(), from.Number(), from.Number())),
+            static (ref from) => new(
+                from.Incarnation(), from.Incarnation(), from.Flag(), from.Number(), from.Number(), from.Number(),
+                from.Number())),
         new ByteFormat<PeerMessage, PublishedReceipt>(
             (byte)'+', Write, static (ref from) => new(from.Incarnation(), from.Number(), from.Number(), from.Flag())),
         new ByteFormat<PeerMessage, NamedMutations>((byte)'n', Write, ReadNamed, SizeOf),
@@ -43,6 +45,8 @@ internal static class ServiceFormats
     private static void Write(ByteWriter to, PublishedMark mark)
     {
         to.Incarnation(mark.Sender);
+        to.Incarnation(mark.Replica);
+        to.Flag(mark.IsOfGroup);
         to.Int64(mark.Serial);
         to.Int64(mark.Confirmed);
         to.Int64(mark.Dropped);

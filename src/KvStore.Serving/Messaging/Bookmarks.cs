@@ -28,8 +28,8 @@ public sealed class Bookmarks(Subscriptions subscriptions)
     /// <summary>The batches that this node has delivered.</summary>
     public RecentMessages Recent { get; } = new();
 
-    /// <summary>This node's incarnation.</summary>
-    public Func<IncarnationId> Self { get; set; } = static () => new(1);
+    /// <summary>This node, as the sender of its batches.</summary>
+    public IncarnationId Self { get; set; }
 
     /// <summary>Brings <see cref="Recent"/> up to date; false if other nodes may count messages differently.</summary>
     public Func<bool> TrySettle { get; set; } = static () => true;
@@ -58,7 +58,7 @@ public sealed class Bookmarks(Subscriptions subscriptions)
     /// <summary>Keeps the positions of idle subscribers within reach of the recent messages.</summary>
     public void Tick(long nowMs)
     {
-        Recent.Meet(Self());
+        Recent.Meet(Self);
         Recent.Trim(nowMs);
         if (_listeners.Count == 0 || _told.Events == Recent.Events || nowMs - _told.AtMs < IntervalMs)
             return;
@@ -140,7 +140,7 @@ public sealed class Bookmarks(Subscriptions subscriptions)
     private byte[] Position()
     {
         TrySettle();
-        return Encode([(IncarnationId.None, (long)Self().Value), .. Recent.Position]);
+        return Encode([(IncarnationId.None, (long)Self.Value), .. Recent.Position]);
     }
 
     private void Tell(HashSet<ClientSession> sessions, byte[] position)

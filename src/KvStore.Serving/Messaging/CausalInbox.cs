@@ -64,13 +64,15 @@ public sealed class CausalInbox(
     {
         ArgumentNullException.ThrowIfNull(mark);
         var sender = Hear(mark.Sender, nowMs);
+        // The sender takes a new incarnation of this node for a new receiver, which cannot have missed anything.
+        var wasTakenForNew = mark.IsOfGroup && sender.Repeats && mark.Dropped > sender.LastNumber;
         if (mark.Dropped > sender.LastNumber)
         {
             sender.LastNumber = sender.Skipped = mark.Dropped;
             PassedOver?.Invoke(mark.Sender, mark.Dropped);
         }
-        if (sender.Skipped > mark.Confirmed)
-            missed(mark.Sender);
+        if (sender.Skipped > mark.Confirmed || wasTakenForNew)
+            missed(mark.Replica);
         (sender.Repeats, sender.Skipped) = (true, 0);
         return new(self, mark.Serial, sender.LastNumber, HasGap: sender.LastNumber < mark.Last);
     }

@@ -20,7 +20,7 @@ public sealed class MessageBacklog(Action<IncarnationId, PeerMessage> send)
     private long _lastOfGroup;
     private long _serial;
 
-    // No number for another group is higher, so a node that was forgotten goes on above its earlier ones.
+    // No number for another group is higher, so a node with a new incarnation goes on above its earlier ones.
     private long _lastOutside;
 
     /// <summary>True if it knows no other node, not even an absent one.</summary>
@@ -63,26 +63,26 @@ public sealed class MessageBacklog(Action<IncarnationId, PeerMessage> send)
     {
         ArgumentNullException.ThrowIfNull(batch);
         var receiver = _receivers[node];
-        receiver.Add(batch = batch with { Number = NextOutside(receiver) });
+        receiver.Add(batch = batch with { Number = receiver.Last + 1 });
+        _lastOutside = Math.Max(_lastOutside, receiver.Last);
         send(node, batch);
     }
 
-    /// <summary>The subscribers of a node are no longer known. One of another group then misses messages.</summary>
-    public void OnSubscribersForgotten(IncarnationId node)
-    {
-        if (_receivers.GetValueOrDefault(node) is { IsMember: false } receiver)
-            receiver.DropThrough(receiver.Last = NextOutside(receiver));
-    }
-
     /// <summary>Asks the nodes that may lack a batch. Call it about ten times a second.</summary>
-    public void Tick(IncarnationId self, long nowMs)
+    public void Tick(IncarnationId sender, IncarnationId replica, long nowMs)
     {
         foreach (var (node, receiver) in _receivers)
         {
             if (receiver.IsLive && (receiver.Confirmed < receiver.Last || !receiver.HasAnswered))
-                send(node, new PublishedMark(self, ++_serial, receiver.Confirmed, receiver.Dropped, receiver.Last));
+            {
+                var mark = new PublishedMark(
+                    sender, replica, receiver.IsMember, ++_serial, receiver.Confirmed, receiver.Dropped, receiver.Last);
+                send(node, mark);
+            }
             else if (!receiver.IsLive && nowMs - receiver.LiveAtMs >= MaxAbsenceMs)
+            {
                 receiver.DropThrough(receiver.Last);
+            }
         }
     }
 
@@ -106,12 +106,6 @@ public sealed class MessageBacklog(Action<IncarnationId, PeerMessage> send)
         }
     }
 
-    private long NextOutside(Receiver receiver)
-    {
-        _lastOutside = Math.Max(_lastOutside, receiver.Last + 1);
-        return receiver.Last + 1;
-    }
-
     private void Meet(IncarnationId node, bool isMember, long nowMs)
     {
         if (!_receivers.TryGetValue(node, out var receiver))
@@ -132,7 +126,7 @@ public sealed class MessageBacklog(Action<IncarnationId, PeerMessage> send)
 
         public long Dropped => Last - Batches.Count;
 
-        public long Last { get; set; } = start;
+        public long Last { get; private set; } = start;
 
         /// <summary>The serial of the last mark before it was last sent batches again.</summary>
         public long RepeatedAfter { get; set; }

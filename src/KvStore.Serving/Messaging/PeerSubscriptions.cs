@@ -17,9 +17,6 @@ public sealed class PeerSubscriptions(long maxBytes = PeerSubscriptions.MaxPeerB
 
     private readonly Dictionary<IncarnationId, Table> _peers = [];
 
-    /// <summary>Called for a peer whose subscribers are no longer known.</summary>
-    public Action<IncarnationId>? Forgotten { get; set; }
-
     /// <summary>Stores a peer's count for a name; 0 removes the name.</summary>
     public void Set(IncarnationId peer, SubscriptionKind kind, byte[] name, int count)
     {
@@ -36,11 +33,7 @@ public sealed class PeerSubscriptions(long maxBytes = PeerSubscriptions.MaxPeerB
     }
 
     /// <summary>Drops all counts of a peer.</summary>
-    public void Forget(IncarnationId peer)
-    {
-        if (_peers.Remove(peer, out var table) && table.SizeBytes > 0)
-            Forgotten?.Invoke(peer);
-    }
+    public void Forget(IncarnationId peer) => _peers.Remove(peer);
 
     /// <summary>The names that have subscribers, once for each peer.</summary>
     public IEnumerable<byte[]> Names(SubscriptionKind kind) => _peers.Values.SelectMany(table => table[kind].Keys);

@@ -61,7 +61,7 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
     internal Action<SubscriptionKind, ReadOnlySpan<byte>>? CountChanged { get; set; }
 
     /// <summary>The subscribers of other nodes.</summary>
-    public PeerSubscriptions Peers { get; } = new();
+    internal PeerSubscriptions Peers { get; } = new();
 
     /// <summary>True while no client of this node has subscribed to ordinary channels.</summary>
     public bool IsSilent => Of(SubscriptionKind.Channel).All.Count == 0 && Of(SubscriptionKind.Pattern).All.Count == 0;

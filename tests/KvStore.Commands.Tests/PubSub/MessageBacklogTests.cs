@@ -9,12 +9,13 @@ public sealed class MessageBacklogTests
 {
     private const int Missed = -1;
 
-    private static readonly IncarnationId Sender = new(1), Receiver = new(2);
+    private static readonly IncarnationId Sender = new(1);
 
     private readonly List<PeerMessage> _inFlight = [];
     private readonly List<int> _seen = [];
     private readonly MessageBacklog _backlog;
     private readonly CausalInbox _inbox;
+    private IncarnationId _receiver = new(2);
     private int _published;
     private long _nowMs;
 
@@ -41,7 +42,7 @@ public sealed class MessageBacklogTests
             if (action < 2)
                 Publish(isMember);
             else if (action < 3 || _inFlight.Count == 0)
-                _backlog.Tick(Sender, _nowMs += 100);
+                _backlog.Tick(Sender, Sender, _nowMs += 100);
             else if (action < 5)
                 _inFlight.RemoveAt(at);
             else
@@ -62,7 +63,7 @@ public sealed class MessageBacklogTests
         _backlog.SetNodes([], [], _nowMs);
         Publish(isMember: true, bytes);
         _inFlight.Clear();
-        _backlog.Tick(Sender, _nowMs += absenceMs);
+        _backlog.Tick(Sender, Sender, _nowMs += absenceMs);
 
         Meet(isMember: true);
         Publish(isMember: true);
@@ -96,19 +97,25 @@ public sealed class MessageBacklogTests
     }
 
     [Theory]
-    [InlineData(true, new int[0])]
-    [InlineData(false, new[] { Missed })]
-    public void Only_another_group_misses_messages_while_its_subscribers_are_unknown(bool isMember, int[] seen)
+    [InlineData(false, new[] { 0, 1 })]
+    [InlineData(true, new[] { Missed, 1 })]
+    public void A_receiver_that_begins_a_term_is_told_only_of_a_real_loss(bool isLost, int[] seen)
     {
-        Meet(isMember);
-        _backlog.OnSubscribersForgotten(Receiver);
+        Meet(isMember: true);
+        Settle();
+        Publish(isMember: true);
+        _inFlight.RemoveAll(_ => isLost);
+
+        _receiver = new(3);
+        Meet(isMember: true);
+        Publish(isMember: true);
         Settle();
 
         _seen.ShouldBe(seen);
     }
 
     private void Meet(bool isMember) =>
-        _backlog.SetNodes(isMember ? [Receiver] : [], isMember ? [] : [Receiver], _nowMs);
+        _backlog.SetNodes(isMember ? [_receiver] : [], isMember ? [] : [_receiver], _nowMs);
 
     private void Publish(bool isMember, long bytes = 4)
     {
@@ -118,7 +125,7 @@ public sealed class MessageBacklogTests
         if (isMember)
             _inFlight.Add(_backlog.AddForGroup(batch));
         else
-            _backlog.SendOutside(Receiver, batch);
+            _backlog.SendOutside(_receiver, batch);
     }
 
     private void Deliver(int at, bool keepsCopy = false)
@@ -129,7 +136,7 @@ public sealed class MessageBacklogTests
         if (message is PublishedBatch batch)
             _inbox.Receive(batch, _nowMs);
         else if (message is PublishedMark mark)
-            _inFlight.Add(_inbox.Answer(mark, Receiver, _nowMs));
+            _inFlight.Add(_inbox.Answer(mark, _receiver, _nowMs));
         else
             _backlog.Receive((PublishedReceipt)message);
     }
@@ -140,7 +147,7 @@ public sealed class MessageBacklogTests
         {
             while (_inFlight.Count > 0)
                 Deliver(0);
-            _backlog.Tick(Sender, _nowMs += 100);
+            _backlog.Tick(Sender, Sender, _nowMs += 100);
         }
         _inFlight.ShouldBeEmpty("nothing is sent at rest");
     }

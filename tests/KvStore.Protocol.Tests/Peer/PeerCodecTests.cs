@@ -168,7 +168,7 @@ public sealed class PeerCodecTests
         new ClientLoad(new(9), 50_000),
         new CommitQuestion(new(7), new(8, new(9)), 10),
         new CommitAnswer(new(7), new(8, new(9)), 10, Registry: 11),
-        new PublishedMark(new(7), 8, 9, 10, 11),
+        new PublishedMark(new(6), new(7), IsOfGroup: true, 8, 9, 10, 11),
         new PublishedReceipt(new(7), 8, 9, HasGap: true),
         new KeptRequest(new(7), 8),
         new KeptSessions(new(7), 8, new([new(new(9), new(10, 11))]), new byte[] { 12, 13 }),

@@ -172,8 +172,9 @@ internal sealed partial class ResumingStream
             trouble.WasRefused |= setback != Setback.None;
             (trouble.IsReported, _isFirst) = (trouble.IsReported || _isFirst, false);
             var isNeedless = isOver && setback == Setback.None && _nodes.ReconnectsItself && _session.IsWithoutDoubt;
-            var isHopeless = _hasEndedRequests || _session.RefusedReplays >= _nodes.Count;
-            if (_end is not null || isHopeless || isNeedless || !_session.TryRestart())
+            if (_end is null && _session.RefusedReplays >= _nodes.Count)
+                throw GiveUp(trouble with { Cause = cause });
+            if (_end is not null || _hasEndedRequests || isNeedless || !_session.TryRestart())
                 throw End(new(cause, error));
             return (trouble, isOver && (interruption?.MayStay ?? setback == Setback.Ended));
         }

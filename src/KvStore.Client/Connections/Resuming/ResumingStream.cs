@@ -76,6 +76,10 @@ internal sealed partial class ResumingStream : Stream
     /// <summary>True if it ends with its node's connection.</summary>
     public bool IsOpaque => Read(static self => self._session.IsOpaque);
 
+    /// <summary>True if it has subscriptions that another node could continue.</summary>
+    public bool IsSubscribed =>
+        Read(static self => self._session is { IsOpaque: false, State.Subscriber.IsSubscribed: true });
+
     /// <summary>True if every request has been answered.</summary>
     public bool IsIdle => Read(static self => self._session.IsIdle);
 
@@ -132,7 +136,7 @@ internal sealed partial class ResumingStream : Stream
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
         // A subscriber stays, because the next node may not be able to continue.
-        if (WantsToMove && Read(static self => self._session is { IsIdle: true, State.Subscriber.IsSubscribed: false }))
+        if (WantsToMove && IsIdle && !IsSubscribed)
             Interrupt("another node leads", mayStay: true);
         bool maySend, holdsTooMuch;
         lock (_gate)

@@ -7,7 +7,7 @@ public closed record ServiceMessage : PeerMessage;
 /// The messages that a node's clients have published since its last batch. If it is lost, a
 /// <see cref="PublishedMark"/> finds that out.
 /// </summary>
-/// <param name="Sender">The publishing node.</param>
+/// <param name="Sender">The publishing node, by its process's first incarnation. Each term begins another.</param>
 /// <param name="Number">Grows with each batch for this receiver; by 1, unless the sender is 0.8.0.</param>
 /// <param name="Position">The mutations that the receiver must have applied before it delivers the messages.</param>
 /// <param name="Messages">The encoded messages, checked when the batch was decoded.</param>
@@ -19,12 +19,15 @@ public sealed record PublishedBatch(
 }
 
 /// <summary>Asks which batches have arrived. It is repeated until all have.</summary>
-/// <param name="Sender">The publishing node.</param>
+/// <param name="Sender">As in its batches.</param>
+/// <param name="Replica">Its present incarnation.</param>
+/// <param name="IsOfGroup">True if the receiver is in its group, and so is sent every batch.</param>
 /// <param name="Serial">Counts its marks.</param>
 /// <param name="Confirmed">The receiver has the batches up to this one, or they precede its arrival.</param>
 /// <param name="Dropped">The sender cannot repeat those up to this one.</param>
 /// <param name="Last">The last that it has sent.</param>
-public sealed record PublishedMark(IncarnationId Sender, long Serial, long Confirmed, long Dropped, long Last)
+public sealed record PublishedMark(
+    IncarnationId Sender, IncarnationId Replica, bool IsOfGroup, long Serial, long Confirmed, long Dropped, long Last)
     : ServiceMessage
 {
     /// <inheritdoc/>

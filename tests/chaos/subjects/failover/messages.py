@@ -20,6 +20,11 @@ def publish(publisher, sent, seconds):
         time.sleep(INTERVAL_SECONDS)
 
 
+def handover(cluster, host):
+    cluster.make_leader(host)
+    return contextlib.nullcontext()
+
+
 def run_fault(cluster, name, fault, seconds):
     leader = wait_until("a node leads", lambda: cluster.leader(1))
     follower = cluster.others(leader)[0]
@@ -44,4 +49,5 @@ def lose_messages(work):
         cluster.start(*cluster.hosts)
         cluster.await_whole()
         yield run_fault(cluster, "a reset", lambda leader, follower: faults.reset(cluster, leader, follower), 0.2)
+        yield run_fault(cluster, "a handover", lambda _, one: handover(cluster, one), 0.5)
         yield run_fault(cluster, "a cut", lambda _, one: faults.cut(cluster, [one], cluster.others(one)), 8)
