@@ -57,10 +57,13 @@ public sealed class ResumingTests
             .ShouldBe(("n1:1,n2:2", "a,b", false));
     }
 
-    [Fact]
-    public async Task A_connection_that_sends_nothing_keeps_its_node()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_connection_that_has_been_quiet_for_long_keeps_its_node_and_can_still_resume(bool isBlocked)
     {
-        using var node = Node(static _ => ":1\r\n");
+        var pops = 0;
+        using var node = Node(_ => Interlocked.Increment(ref pops) == 1 ? "" : "_\r\n");
         var time = new VirtualTime();
         await using var client = new KvClient(new KvClientOptions { Endpoints = { node.Endpoint }, Time = time });
         var nodes = new ClientNodes(client, isShared: false);
@@ -68,11 +71,15 @@ public sealed class ResumingTests
         var reading = stream.ReadRepliesAsync();
         SpinWait.SpinUntil(() => !stream.IsRecovering, TimeSpan.FromMinutes(1)).ShouldBeTrue();
 
-        time.Advance(TimeSpan.FromMinutes(1));
-        await stream.WriteAsync("*1\r\n$4\r\nPING\r\n"u8.ToArray());
+        time.Advance(TimeSpan.FromMinutes(isBlocked ? 0 : 1));
+        await stream.WriteAsync("*3\r\n$5\r\nBLPOP\r\n$1\r\nq\r\n$1\r\n0\r\n"u8.ToArray());
+        await node.ReceivesAsync(2);
+        time.Advance(TimeSpan.FromMinutes(isBlocked ? 1 : 0));
 
-        (await reading).ToArray().ShouldBe([.. "+PONG\r\n"u8]);
-        stream.Moves.ShouldBe(1);
+        node.Push("-RESUME the leader was lost\r\n");
+
+        (await reading).ToArray().ShouldBe([.. "_\r\n"u8]);
+        stream.Moves.ShouldBe(2);
     }
 
     // It knows no command of the session yet.

@@ -165,8 +165,7 @@ internal sealed partial class ResumingStream
             (var setback, var interruption, _interruption) = (_session.Setback, _interruption, null);
             var cause = setback != Setback.None && _session.Problem is { } problem ? problem
                 : interruption?.Cause ?? (error is null ? "the server closed it" : Dialer.Reason(error));
-            var isOver = _trouble is not { } last || _session.Answers > last.Answers
-                || (last.ConnectedAt is { } at && Clock.GetElapsedTime(at) >= SteadyTime && setback == Setback.None);
+            var isOver = _trouble is not { } last || HasOutlived(last);
             var trouble = _trouble = isOver ? new(Endpoint, cause, Clock.GetTimestamp(), _session.Answers) : _trouble!;
             (trouble.ConnectedAt, trouble.Problems[Endpoint]) = (null, $"{Endpoint}: {cause}");
             trouble.WasRefused |= setback != Setback.None;
@@ -178,6 +177,15 @@ internal sealed partial class ResumingStream
                 throw End(new(cause, error));
             return (trouble, isOver && (interruption?.MayStay ?? setback == Setback.Ended));
         }
+    }
+
+    // A node may take a second to refuse a session, which is no progress.
+    private bool HasOutlived(Trouble trouble)
+    {
+        if (_session.Answers > trouble.Answers)
+            return true;
+        var wasServed = _session.Setback == Setback.None || _session is { Setback: Setback.Ended, HasSession: true };
+        return wasServed && trouble.ConnectedAt is { } at && Clock.GetElapsedTime(at) >= SteadyTime;
     }
 
     private void Use(Stream node, KvEndpoint endpoint, string address, Trouble trouble)

@@ -143,7 +143,9 @@ internal sealed partial class ResumingStream : Stream
         {
             if (_end is { } end)
                 return ValueTask.FromException(end);
-            _waitsSince = _session.IsIdle ? Clock.GetTimestamp() : _waitsSince;
+            // A new request has its own time to find a node.
+            if (_session.IsIdle)
+                (_waitsSince, _trouble) = (Clock.GetTimestamp(), _trouble?.ConnectedAt is null ? _trouble : null);
             _session.Add(buffer.Span);
             RetrySessionIfDue();
             (maySend, holdsTooMuch) = (TryBeginSending(), _session.HoldsTooMuch);
