@@ -63,7 +63,16 @@ public sealed class ResumingTests
     public async Task A_connection_that_has_been_quiet_for_long_keeps_its_node_and_can_still_resume(bool isBlocked)
     {
         var pops = 0;
-        using var node = Node(_ => Interlocked.Increment(ref pops) == 1 ? "" : "_\r\n");
+        using var arrived = new SemaphoreSlim(0);
+        using var lost = new SemaphoreSlim(0);
+        using var node = Node(request =>
+        {
+            if (!request.StartsWith("BLPOP", StringComparison.Ordinal) || Interlocked.Increment(ref pops) > 1)
+                return "_\r\n";
+            arrived.Release();
+            lost.Wait();
+            return "-RESUME the leader was lost\r\n";
+        });
         var time = new VirtualTime();
         await using var client = new KvClient(new KvClientOptions { Endpoints = { node.Endpoint }, Time = time });
         var nodes = new ClientNodes(client, isShared: false);
@@ -73,10 +82,10 @@ public sealed class ResumingTests
 
         time.Advance(TimeSpan.FromMinutes(isBlocked ? 0 : 1));
         await stream.WriteAsync("*3\r\n$5\r\nBLPOP\r\n$1\r\nq\r\n$1\r\n0\r\n"u8.ToArray());
-        await node.ReceivesAsync(2);
+        await arrived.WaitAsync();
         time.Advance(TimeSpan.FromMinutes(isBlocked ? 1 : 0));
 
-        node.Push("-RESUME the leader was lost\r\n");
+        lost.Release();
 
         (await reading).ToArray().ShouldBe([.. "_\r\n"u8]);
         stream.Moves.ShouldBe(2);
