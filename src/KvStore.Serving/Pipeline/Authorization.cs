@@ -47,7 +47,7 @@ internal sealed partial class Authorization(
         Route route, Checks checks, ref readonly CommandContext context, ref readonly NodeState state)
     {
         var spec = context.Spec;
-        if (spec.Has(CommandTraits.Resumes) && state.Closed is null && context.Replica.Ready
+        if (spec.Has(CommandTraits.Resumes) && state.Closed is null && !context.Server.Loading
             && context.Bindings.Obstacle(context.Session) is { } obstacle)
             return Verdict.Refuse(Errors.NotResumable(obstacle));
         if (checks.Has(Checks.Node) && RefusalByNode(spec, route.IsInGroup, in state) is { } refusal)
