@@ -7,6 +7,7 @@ safety_modes=(
   "--losses "{--leader,--collections,"--groups --leader","--groups --collections","--leader --forgets"}
   "--losses --leader "{--pipelines,--linearizable}
   "--resumes "{,"--losses "}{--leader{," --pipelines"," --linearizable"},--collections{," --linearizable"}}
+  "--resumes --groups "{,"--losses "}{--leader{," --pipelines"," --linearizable"},--collections}
   --recoveries{," --collections"," --groups"," --wait-for-copy "{on,"on --collections",off}}
   "--damage "{--linearizable,--quorum,"--linearizable --collections"}
   "--wait-for-copy on"{," --leader"," --collections"," --linearizable"," --watch"," --groups --leader"}

@@ -39,7 +39,7 @@ internal enum Reach : byte
     /// <summary>WAIT and WAITAOF, which cover the groups that the connection has written to.</summary>
     Wait,
 
-    /// <summary>SESSION, which covers the groups that the connection has used.</summary>
+    /// <summary>SESSION and KVRESUME, which cover the groups that the connection has used or may use.</summary>
     Session,
 
     /// <summary>KVCLUSTER ON, which names its node.</summary>

@@ -58,7 +58,7 @@ public sealed partial class CommandDispatcher
             Removal removal => RemovalRunner.Resume(removal, ref context),
             BlockedClient client => _blocked.Resume(client, batch, ref context),
             DefinitionWait definition => DefinitionChanges.Resume(definition, ref context),
-            GatherStart start => Remote.Router.Scatter(start, ref context),
+            GatherStart start => Remote.Router.Scatter(start.Gather, ref context),
             _ => null,
         };
         if (resumed?.Kind == VerdictKind.Answered)

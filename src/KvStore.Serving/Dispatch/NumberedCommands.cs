@@ -3,6 +3,7 @@ using System.IO.Hashing;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Forwarding.Caller.Splitting;
 using KvStore.Serving.Forwarding.Links;
 using KvStore.Serving.Pipeline;
 using KvStore.Serving.Pipeline.Resuming;
@@ -13,16 +14,17 @@ namespace KvStore.Serving.Dispatch;
 // Resumable sessions. A client that loses its connection sends its unanswered commands again, at any node, and each
 // runs once. This is RIFL (Lee and others, 2015). docs/reference/protocol.md has the client's side.
 //
-// 1. KVRESUME runs on the leader, which binds the session to that connection (Resumption). Both ends number the
-//    commands that follow.
-// 2. Each reply goes into a journal until the client acknowledges it. When a command writes, the journal becomes a
-//    receipt among that command's mutations (Binding). So a node with a write also has the replies up to it. A follower
-//    sends its journal along with each request.
+// 1. KVRESUME has the leader of each group bind the session to that connection (ResumeGather, Resumption). Both ends
+//    number the commands that follow.
+// 2. Each reply goes into its leader's journal until the client acknowledges it. When a command writes, the journal
+//    becomes a receipt among that command's mutations (Binding). So a node with a write also has the replies up to it.
+//    The client's node sends the replies that it has made itself along with each request (BoundGroups).
 // 3. Every replica keeps the last receipts of each session (KeptReplies). A leader has all committed mutations, and so
-//    knows which commands have run. If it has missed or dropped receipts, it says that it does not know.
+//    knows which commands have run in its group. If it has missed or dropped receipts, it says that it does not know.
 // 4. The next KVRESUME ends the old binding, and so does a new term. A command writes only under its binding, so a late
 //    first attempt cannot run. No node repeats such a command: it ends the connection, and the client resumes.
-// 5. The client's new node answers the commands that have run from the receipts, and runs the rest.
+// 5. The client's new node answers the commands that have run from the receipts of all groups, and runs the rest. So
+//    receipts need not move with their keys.
 
 /// <summary>The dispatcher's steps before and after a command of a resumable session.</summary>
 internal sealed class NumberedCommands(Bindings bindings)
@@ -49,30 +51,23 @@ internal sealed class NumberedCommands(Bindings bindings)
     /// <summary>Answers a command that must not run, because it may have run before.</summary>
     public static bool TryAnswer(CommandBatch batch, CommandSpec command, ref CommandContext context)
     {
-        var session = context.Session;
-        if (session.Numbering!.HasLostRequest)
+        var (session, numbering) = (context.Session, context.Session.Numbering!);
+        numbering.PointAt(batch.Next - 1);
+        if (numbering.HasLostRequest)
             return End(ref context, Errors.Resume(Errors.LeaderLost));
         if (command.Role == TransactionRole.Executes)
-            session.Numbering.HasSecretTransaction = !AllQueued(session, static spec => KindOf(spec) != KeptAs.Lost);
-        // One that has begun has passed this already.
-        if (session.Numbering.Replay is not { } replay || session.Command.IsResumed
-            || session.Routes is { HasReplies: true } || command.Resolve(context.Arguments) is not { } spec)
+            numbering.HasSecretTransaction = !AllQueued(session, static spec => KindOf(spec) != KeptAs.Lost);
+        if (session.Routes is not { IsOver: false })
+            numbering.Groups?.FollowMap(context.Replica.Groups.Map.Epoch);
+        // One that has begun has passed the rest already.
+        if (session.Command.IsResumed)
             return false;
-        if (session.Transaction is not null && spec.Role == TransactionRole.Queued)
+        if (numbering.Replay is not { } replay)
+            return batch.Next == 1 && numbering.Groups?.IsStale() == true && EndUnbound(ref context);
+        if (session.Routes is { HasReplies: true } || command.Resolve(context.Arguments) is not { } spec)
             return false;
-        switch (replay.Read(out var bytes))
-        {
-            case KeptAs.Reply when spec.Has(CommandFlags.Watches) && bytes is [(byte)'$', ..]:
-                session.EarlierMarks = RespValues.BytesOf(bytes.ToArray()).ToArray();
-                return false;
-            case KeptAs.Reply when spec.Role != TransactionRole.Executes || AllQueued(session, IsOnlyOfData):
-                return Answer(spec, bytes, ref context);
-            case KeptAs.Reply or KeptAs.Lost when KindOf(spec) != KeptAs.Nothing:
-            case null when MayHaveRun(spec, replay, batch, session):
-                return Answer(spec, [], ref context);
-            default:
-                return false;
-        }
+        return (session.Transaction is null || spec.Role != TransactionRole.Queued)
+            && TryReplay(batch, spec, replay, ref context);
     }
 
     /// <summary>Whether the current command may write in the leader's order.</summary>
@@ -91,7 +86,7 @@ internal sealed class NumberedCommands(Bindings bindings)
         if (bindings.MayWrite(session))
             return false;
         if (session.Remote is not { } remote)
-            return End(ref context, Errors.Renew(Errors.Unbound));
+            return EndUnbound(ref context);
         remote.StopUnbound();
         return context.IsSuspended = true;
     }
@@ -104,9 +99,7 @@ internal sealed class NumberedCommands(Bindings bindings)
             return false;
         if (Errors.IsOfUnknownOutcome(error))
             return End(ref context, Errors.Resume(error));
-        if (!refusal.IsNodeClosed && !Errors.IsOfMissingLeader(error))
-            return false;
-        return End(ref context, session.Routes is { HasReplies: true } ? Errors.Resume(error) : Errors.Renew(error));
+        return (refusal.IsNodeClosed || MayFindLeader(error, session.Numbering!)) && EndUnapplied(ref context, error);
     }
 
     /// <summary>Journals the reply of the batch's current command.</summary>
@@ -123,15 +116,53 @@ internal sealed class NumberedCommands(Bindings bindings)
         }
         if (!session.Closing && spec is { IsScript: true })
             DisarmError(batch);
-        if (spec is null || (session.Transaction is not null && spec.Role == TransactionRole.Queued))
-            numbering.Journal.Add(numbering.Number, KeptAs.Nothing);
-        else if (!session.Closing || numbering.Binding is { HasWritten: true })
+        var isQueued = session.Transaction is not null && spec?.Role == TransactionRole.Queued;
+        var kept = numbering.Replay?.Read(numbering.Number, out _);
+        if (spec is not null && !isQueued && (kept is null or KeptAs.Part) && numbering.NeedsEntry
+            && (!session.Closing || numbering.Binding is { HasWritten: true }))
             Journal(spec, batch, numbering);
         if (numbering.Replay is { } replay)
             EndReplayed(batch, replay, numbering);
         numbering.Binding?.EndCommand(numbering.Number);
-        numbering.Number++;
+        (numbering.Number, numbering.ReplyPlace) = (numbering.Number + 1, default);
     }
+
+    private static bool TryReplay(CommandBatch batch, CommandSpec spec, Replay replay, ref CommandContext context)
+    {
+        var (session, number) = (context.Session, context.Session.Numbering!.Number);
+        switch (replay.Read(number, out var bytes))
+        {
+            case KeptAs.Reply when spec.Has(CommandFlags.Watches) && bytes is [(byte)'$', ..]:
+                session.EarlierMarks = RespValues.BytesOf(bytes.ToArray()).ToArray();
+                return false;
+            case KeptAs.Reply when spec.Role != TransactionRole.Executes || AllQueued(session, IsOnlyOfData):
+                return Answer(spec, bytes, ref context);
+            case KeptAs.Reply or KeptAs.Lost when KindOf(spec) != KeptAs.Nothing:
+            case null or KeptAs.Part when MayHaveRun(spec, replay, batch, in context):
+                return Answer(spec, [], ref context);
+            case KeptAs.Part when spec is { Writes: true, Reach: Reach.EachKey or Reach.Database }
+                && spec.Accepts(context.Count):
+                context.Spec = spec;
+                context.Suspend(new GatherStart(KeptParts.GatherOf(replay.PartsOf(number), in context)));
+                return true;
+            default:
+                return false;
+        }
+    }
+
+    // A group that had no leader at KVRESUME has its own errors, which must not cost the others' keys their connection.
+    private static bool MayFindLeader(string error, Numbering numbering)
+    {
+        if (error == Errors.Unbound || Errors.IsOfMinority(error))
+            return true;
+        return Errors.IsOfMissingLeader(error) && numbering.Groups is not { LacksGroup: true };
+    }
+
+    private static bool EndUnbound(ref CommandContext context) => EndUnapplied(ref context, Errors.Unbound);
+
+    // Later commands may have run in other groups.
+    private static bool EndUnapplied(ref CommandContext context, string error) =>
+        End(ref context, context.Session.Routes is { HasReplies: true } ? Errors.Resume(error) : Errors.Renew(error));
 
     private void Acknowledge(ClientSession session, long number)
     {
@@ -161,24 +192,23 @@ internal sealed class NumberedCommands(Bindings bindings)
     private static void Journal(CommandSpec spec, CommandBatch batch, Numbering numbering)
     {
         var reply = batch.Output.Written[^batch.Reply.WrittenBytes..];
-        var (kind, number) = (KindOf(spec), numbering.Number);
-        if (number < numbering.Journal.End)
-            return;
-        if (spec.Role == TransactionRole.Executes && numbering.HasSecretTransaction)
-            kind = KeptAs.Lost;
-        if (kind != KeptAs.Reply)
+        var isSecret = spec.Role == TransactionRole.Executes && numbering.HasSecretTransaction;
+        var kind = isSecret ? KeptAs.Lost : KindOf(spec);
+        if (spec.Has(CommandTraits.Publishes) && numbering.ReplyPlace == ReplyPlace.OwnGroup)
+            numbering.ReplyPlace = ReplyPlace.None;
+        if (kind == KeptAs.Lost)
         {
-            numbering.Journal.Add(number, kind);
+            numbering.Keep(kind);
         }
-        else if (reply.Length > MaxReadBytes && MayGiveSameReply(spec, batch))
+        else if (kind == KeptAs.Reply && reply.Length > MaxReadBytes && MayGiveSameReply(spec, batch))
         {
-            Span<byte> hash = stackalloc byte[ReplyJournal.HashBytes];
+            Span<byte> hash = stackalloc byte[sizeof(ulong)];
             XxHash3.Hash(reply, hash);
-            numbering.Journal.Add(number, KeptAs.Hash, hash);
+            numbering.Keep(KeptAs.Hash, hash);
         }
-        else
+        else if (kind == KeptAs.Reply)
         {
-            numbering.Journal.Add(number, KeptAs.Reply, reply);
+            numbering.Keep(kind, reply);
         }
     }
 
@@ -204,13 +234,14 @@ internal sealed class NumberedCommands(Bindings bindings)
     private static void EndReplayed(CommandBatch batch, Replay replay, Numbering numbering)
     {
         var reply = batch.Output.Written[^batch.Reply.WrittenBytes..];
-        if (replay.Read(out var hash) == KeptAs.Hash && !IsEnding(reply)
+        if (replay.Read(numbering.Number, out var hash) == KeptAs.Hash && !IsEnding(reply)
             && XxHash3.HashToUInt64(reply) != BinaryPrimitives.ReadUInt64BigEndian(hash))
         {
             batch.Reply.Rollback();
             batch.Reply.Error(Errors.LongReadLost);
         }
-        if (!replay.MoveNext())
+        replay.WaitedMs = 0;
+        if (numbering.Number + 1 >= replay.End)
             numbering.Replay = null;
     }
 
@@ -225,16 +256,21 @@ internal sealed class NumberedCommands(Bindings bindings)
     }
 
     // For a command without a receipt.
-    private static bool MayHaveRun(CommandSpec spec, Replay replay, CommandBatch batch, ClientSession session)
+    private static bool MayHaveRun(
+        CommandSpec spec, Replay replay, CommandBatch batch, ref readonly CommandContext context)
     {
+        var session = context.Session;
         if (LeavesNoReceipt(spec))
             return true;
         if (spec.Role == TransactionRole.Executes && !AllQueued(session, static queued => !LeavesNoReceipt(queued)))
             return true;
-        if (replay.IsKnown || KindOf(spec) == KeptAs.Nothing)
+        if (replay.IsComplete || KindOf(spec) == KeptAs.Nothing || !spec.Accepts(context.Count))
+            return false;
+        var owner = context.Placement.Of(spec, context.Arguments, session).Owner;
+        if (!replay.MayHide(owner, context.Replica.Groups.Map.Epoch))
             return false;
         // A read must not see a later write of its pipeline.
-        return spec.MayWrite || batch.HasWritesAhead || replay.Count > batch.Count - batch.Next + 1;
+        return spec.MayWrite || batch.HasWritesAhead || replay.End > session.Numbering!.BatchStart + batch.Count;
     }
 
     private static bool LeavesNoReceipt(CommandSpec spec) =>

@@ -9,29 +9,35 @@ namespace KvStore.Serving.Sessions;
 /// session's replies into receipts, each in the message that has the command's writes.
 /// </summary>
 /// <param name="session">The session.</param>
-/// <param name="first">The first command that has not run.</param>
+/// <param name="members">Its <see cref="SessionMembers"/>.</param>
+/// <param name="kept">Its earlier receipts; null for none.</param>
 /// <param name="stream">The leader's mutations.</param>
-internal sealed class Binding(UInt128 session, long first, ReceiptStream stream) : IRunningRequest
+internal sealed class Binding(UInt128 session, byte[] members, KeptSession? kept, ReceiptStream stream)
+    : IRunningRequest
 {
     /// <summary>A long pipeline's replies go into several receipts.</summary>
     private const int ReceiptBytes = 64 * 1024;
 
     private long _acknowledged;
 
-    // The numbers after the last command that has written, and after the last that a receipt covers.
-    private long _writtenEnd;
-    private long _coveredEnd = first;
+    // Of the last receipt.
+    private long _serial = kept?.Serial ?? 0;
+    private long _end = kept?.End ?? 0;
 
-    // The running command, and the last mutation when it began.
+    // The journal up to the last command that has written.
+    private (int Bytes, long End) _written;
+
+    // The running command, the last mutation when it began, and the last command that has written before its end.
     private Numbering? _running;
     private long _commandStart;
+    private long _inDoubt = -1;
 
     public UInt128 Session => session;
 
     /// <summary>Tells it from the session's other bindings.</summary>
     public ulong Ticket { get; set; }
 
-    public ReplyJournal Journal { get; } = new(first);
+    public ReplyJournal Journal { get; } = new();
 
     public bool IsOver { get; set; }
 
@@ -44,11 +50,12 @@ internal sealed class Binding(UInt128 session, long first, ReceiptStream stream)
     public void Acknowledge(long number)
     {
         _acknowledged = Math.Max(_acknowledged, number);
-        Journal.DropBefore(_acknowledged);
+        if (_running is null)
+            Journal.DropBefore(_acknowledged);
     }
 
     /// <summary>Writes a receipt without replies, and returns its clock.</summary>
-    public ulong Announce() => Write(Math.Max(_coveredEnd, Journal.First), count: 0, []);
+    public ulong Announce() => Write(_end, []);
 
     /// <summary>Commands of a connection begin to run. <see cref="EndRun"/> must follow before any others do.</summary>
     public void BeginRun(Numbering numbering)
@@ -62,9 +69,8 @@ internal sealed class Binding(UInt128 session, long first, ReceiptStream stream)
     {
         if (_running is null)
             return;
-        // One that ran in slices has written before.
-        if (HasWritten || number < _coveredEnd)
-            _writtenEnd = number + 1;
+        if (HasWritten || number == _inDoubt)
+            _written = (Journal.Entries.Length, Journal.End);
         if (Journal.Entries.Length >= ReceiptBytes)
             WriteReplies();
         _commandStart = stream.Last;
@@ -97,24 +103,25 @@ internal sealed class Binding(UInt128 session, long first, ReceiptStream stream)
     // The reads after the last write may run again, so they wait for the next.
     private void WriteReplies()
     {
-        if (_writtenEnd <= Journal.First && _writtenEnd <= _coveredEnd)
+        if (_written is not ( > 0 and var bytes, var end))
             return;
-        var end = Math.Clamp(_writtenEnd, Journal.First, Journal.End);
-        Write(Journal.First, (int)(end - Journal.First), Journal.Before(end));
-        Journal.DropBefore(end);
+        (_written, _serial) = (default, _serial + 1);
+        Write(Math.Max(_end, end), Journal.Entries[..bytes]);
+        Journal.DropFirst(bytes);
     }
 
     // The running command has begun to write, and its reply is yet to come.
     private void WriteLoss()
     {
-        _writtenEnd = Journal.End;
+        Journal.Add(_inDoubt = _running!.Number, KeptAs.Lost);
+        _written = (Journal.Entries.Length, Journal.End);
         WriteReplies();
-        Write(_running!.Number + 1, count: 0, []);
     }
 
-    private ulong Write(long number, int count, ReadOnlySpan<byte> entries)
+    private ulong Write(long end, ReadOnlySpan<byte> entries)
     {
-        (_coveredEnd, HasReceipt) = (Math.Max(_coveredEnd, number + count), true);
-        return stream.Add(new SessionReceipt(session, _acknowledged, number, count), entries);
+        var receipt = new SessionReceipt(session, _acknowledged, _serial, Before: _end, end);
+        (_end, HasReceipt) = (end, true);
+        return stream.Add(receipt, members, entries);
     }
 }

@@ -8,24 +8,32 @@ namespace KvStore.Serving.Sessions;
 /// </summary>
 /// <param name="owner">The connection.</param>
 /// <param name="session">The resumable session.</param>
-/// <param name="ticket">Names its binding at the leader; 0 if it has none.</param>
-/// <param name="binding">That binding, if it is on this node.</param>
-/// <param name="firstToRun">The first command that has not run.</param>
-internal sealed class Numbering(ClientSession owner, UInt128 session, ulong ticket, Binding? binding, long firstToRun)
-    : IReceiptWriter
+/// <param name="binding">Its binding on this node; null for none.</param>
+internal sealed class Numbering(ClientSession owner, UInt128 session, Binding? binding) : IReceiptWriter
 {
     public UInt128 Session => session;
-
-    public ulong Ticket => ticket;
 
     public Binding? Binding => binding;
 
     public IReceiptWriter? Receipts => binding is null ? null : this;
 
-    public ReplyJournal Journal { get; } = binding?.Journal ?? new(firstToRun);
+    /// <summary>Null for a remote session.</summary>
+    public BoundGroups? Groups { get; init; }
 
     /// <summary>The number of the current command.</summary>
     public long Number { get; set; }
+
+    /// <summary>The number of the first command of its client's batch.</summary>
+    public long BatchStart { get; set; }
+
+    /// <summary>For a remote session: the place of each command of its request in that batch.</summary>
+    public List<int> Places { get; } = [];
+
+    /// <summary>For a remote session that runs a part of a command: what precedes its reply in the journal.</summary>
+    public ReadOnlyMemory<byte> PartLabel { get; set; }
+
+    /// <summary>Of the current command.</summary>
+    public ReplyPlace ReplyPlace { get; set; }
 
     /// <summary>The client has the replies to the commands before this one.</summary>
     public long Acknowledged { get; private set; }
@@ -42,20 +50,34 @@ internal sealed class Numbering(ClientSession owner, UInt128 session, ulong tick
     /// <summary>True if the last EXEC has had a command whose reply may be a secret.</summary>
     public bool HasSecretTransaction { get; set; }
 
+    /// <summary>False if the current command needs no further entry.</summary>
+    public bool NeedsEntry => ReplyPlace != ReplyPlace.Leader || Groups is { AreSeveral: true };
+
+    /// <summary>Notes the place of the current command in its batch.</summary>
+    public void PointAt(int at)
+    {
+        if (Groups is not null)
+            BatchStart = Number - at;
+        else if (at < Places.Count)
+            Number = BatchStart + Places[at];
+    }
+
     public void Acknowledge(long number)
     {
         Acknowledged = Math.Max(Acknowledged, Math.Min(number, Number));
-        if (binding is null)
-            Journal.DropBefore(Acknowledged);
-        else
-            binding.Acknowledge(Acknowledged);
+        binding?.Acknowledge(Acknowledged);
+        Groups?.Acknowledge(Acknowledged);
     }
 
-    /// <summary>The leader's journal has the current command, and all before it.</summary>
-    public void OnJournaledElsewhere()
+    /// <summary>Journals the current command.</summary>
+    public void Keep(KeptAs kind, ReadOnlySpan<byte> bytes = default)
     {
-        if (binding is null && Number >= Journal.End)
-            Journal.DropBefore(Number + 1);
+        if (Groups is not null)
+            Groups.Keep(ReplyPlace, Number, kind, bytes);
+        else if (PartLabel.IsEmpty || kind != KeptAs.Reply)
+            binding?.Journal.Add(Number, kind, bytes);
+        else
+            binding?.Journal.Add(Number, KeptAs.Part, [.. PartLabel.Span, .. bytes]);
     }
 
     void IReceiptWriter.BeginRun() => binding!.BeginRun(this);
@@ -72,8 +94,9 @@ internal sealed class Numbering(ClientSession owner, UInt128 session, ulong tick
     {
         if (!reply.IsEmpty)
         {
-            Journal.Add(Number, KeptAs.Reply, reply);
-            binding!.EndCommand(Number);
+            binding!.Journal.Add(Number, KeptAs.Reply, reply);
+            binding.EndCommand(Number);
+            ReplyPlace = ReplyPlace.Leader;
         }
         binding!.EndRun(isInCommand: false);
     }

@@ -10,6 +10,9 @@ internal interface IRoutes
     /// <summary>True while other nodes run commands of the batch, or their replies are not relayed yet.</summary>
     bool HasReplies { get; }
 
+    /// <summary>True unless a request is in flight.</summary>
+    bool IsOver { get; }
+
     /// <summary>True if those replies may contain data that a tracking client caches.</summary>
     bool HasRead { get; }
 

@@ -23,6 +23,8 @@ internal sealed class ClientsSeeTheirWrites(RunView view) : Invariant(view)
 
     public override bool Applies => View.Plan.Workload is { UsesLeader: true, Collections: false };
 
+    private bool HasCopiesOfAll => View.Plan is { AcknowledgesByMajority: true, Workload.HasLevelOneCommands: false };
+
     public override void OnRebuildBegun(Machine machine) => _rebuiltAt[machine.Index] = View.Now;
 
     public override void OnAccepted(Written written)
@@ -51,9 +53,10 @@ internal sealed class ClientsSeeTheirWrites(RunView view) : Invariant(view)
             FailUnless(ExcuseOf(set), $"a write is missing from {operation}, after {set} and {append}");
     }
 
-    // A node has no copy of its client's writes in another group, so it cannot give them to that group's next leader.
+    // Without a majority's copy, only the old leader has them: a node has none of its client's writes in another group.
     private string? ExcuseOf(ClientOperation set) =>
-        View.Plan is { Groups: > 1, Workload.IsStrong: false } && !(View.Periods.Current?.From <= set.Call)
+        View.Plan is { Groups: > 1, Workload.IsStrong: false } && !HasCopiesOfAll
+        && !(View.Periods.Current?.From <= set.Call)
         && View.Cluster.Machines[set.Machine].Process!.LastReplica?.Groups is { } groups
         && !groups.Served.Contains(Covering.PlaceOf(set.Arguments[1], groups.Map))
             ? "another group changed its leader during a pipeline"

@@ -6,7 +6,13 @@ namespace KvStore.Core.Replication.MutationStreams;
 public sealed class KeptSession
 {
     /// <summary>The receipts with replies that the client may lack, in the order of their arrival.</summary>
-    public Queue<(long First, int Count, byte[] Replies)> Receipts { get; } = new();
+    public Queue<(long Serial, long Before, long End, byte[] Replies)> Receipts { get; } = new();
+
+    /// <summary>The groups that may run its commands, as its last receipt names them.</summary>
+    public ReadOnlyMemory<byte> Members { get; internal set; }
+
+    /// <summary>That of its last receipt.</summary>
+    public long Serial { get; internal set; }
 
     /// <summary>The client has the replies to the commands before this one.</summary>
     public long Acknowledged { get; internal set; }
@@ -22,6 +28,18 @@ public sealed class KeptSession
     internal long HeardAtMs { get; set; }
 
     internal long ReplyBytes { get; set; }
+
+    /// <summary>A command before this one may have run although none of <see cref="Receipts"/> has it.</summary>
+    public long FindLostEnd()
+    {
+        var (serial, lostEnd) = (Serial, End);
+        foreach (var receipt in Receipts.OrderByDescending(static receipt => receipt.Serial))
+        {
+            if (receipt.Serial == serial)
+                (serial, lostEnd) = (serial - 1, receipt.Before);
+        }
+        return lostEnd;
+    }
 }
 
 /// <summary>
@@ -37,7 +55,7 @@ public sealed class KeptReplies
     private const long MaxBytesOfSession = 4 * 1024 * 1024;
 
     /// <summary>The memory of a session or a receipt beside its replies, roughly.</summary>
-    private const int SessionBytes = 192, ReceiptBytes = 48;
+    private const int SessionBytes = 192, ReceiptBytes = 56;
 
     private readonly ReplicaContext _context;
     private readonly Dictionary<UInt128, KeptSession> _sessions = [];
@@ -74,10 +92,12 @@ public sealed class KeptReplies
         var (to, receipt) = (new ByteWriter(), new ByteWriter());
         foreach (var (id, session) in _sessions.Where(static known => known.Value.IsCurrent))
         {
-            foreach (var (first, count, replies) in session.Receipts.Append((session.End, 0, [])))
+            var last = (session.Serial, session.End, session.End, Array.Empty<byte>());
+            foreach (var (serial, before, end, replies) in session.Receipts.Append(last))
             {
                 receipt.CutTo(0);
-                new SessionReceipt(id, session.Acknowledged, first, count).Write(receipt, replies);
+                new SessionReceipt(id, session.Acknowledged, serial, before, end)
+                    .Write(receipt, session.Members.Span, replies);
                 to.UInt64(session.Clock);
                 to.Block(receipt.Bytes);
             }
@@ -101,19 +121,24 @@ public sealed class KeptReplies
 
     private void Take(ReadOnlySpan<byte> value, ulong clock, bool isLast)
     {
-        var receipt = SessionReceipt.Read(value, out var replies);
+        var receipt = SessionReceipt.Read(value, out var members, out var replies);
         if (!_sessions.TryGetValue(receipt.Session, out var session))
         {
             _sessions.Add(receipt.Session, session = new());
             Bytes += SessionBytes;
         }
         session.IsCurrent |= isLast;
+        if (clock >= session.Clock && !members.SequenceEqual(session.Members.Span))
+        {
+            Bytes += members.Length - session.Members.Length;
+            session.Members = members.ToArray();
+        }
         (session.Clock, session.HeardAtMs) = (Math.Max(session.Clock, clock), _context.ElapsedMs);
         session.Acknowledged = Math.Max(session.Acknowledged, receipt.Acknowledged);
-        session.End = Math.Max(session.End, receipt.End);
-        if (receipt.Count > 0)
+        (session.Serial, session.End) = (Math.Max(session.Serial, receipt.Serial), Math.Max(session.End, receipt.End));
+        if (!replies.IsEmpty)
         {
-            session.Receipts.Enqueue((receipt.First, receipt.Count, replies.ToArray()));
+            session.Receipts.Enqueue((receipt.Serial, receipt.Before, receipt.End, replies.ToArray()));
             Charge(session, ReceiptBytes + replies.Length);
         }
         DropReplies(session, MaxBytesOfSession);
@@ -157,7 +182,7 @@ public sealed class KeptReplies
     private void DropReplies(KeptSession session, long maxBytes)
     {
         while (session.Receipts.TryPeek(out var oldest)
-            && (oldest.First + oldest.Count <= session.Acknowledged || session.ReplyBytes > maxBytes))
+            && (oldest.End <= session.Acknowledged || session.ReplyBytes > maxBytes))
         {
             Charge(session, -ReceiptBytes - session.Receipts.Dequeue().Replies.Length);
         }
@@ -169,7 +194,7 @@ public sealed class KeptReplies
         foreach (var (id, session) in sessions)
         {
             _sessions.Remove(id);
-            Bytes -= SessionBytes + session.ReplyBytes;
+            Bytes -= SessionBytes + session.Members.Length + session.ReplyBytes;
             _missedClock = Math.Max(_missedClock, session.Clock);
         }
     }

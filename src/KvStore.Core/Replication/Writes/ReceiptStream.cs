@@ -54,10 +54,10 @@ public sealed class ReceiptStream
         Pending.Add(EntryRecord.OfReceipt(_context.Reservation.Stamp(), receipt));
 
     /// <summary>Queues the receipt of a session, in the draft if one is open. Returns its clock.</summary>
-    public ulong Add(in SessionReceipt receipt, ReadOnlySpan<byte> replies)
+    public ulong Add(in SessionReceipt receipt, ReadOnlySpan<byte> members, ReadOnlySpan<byte> replies)
     {
         _buffer.CutTo(0);
-        receipt.Write(_buffer, replies);
+        receipt.Write(_buffer, members, replies);
         var stamp = _context.Reservation.Stamp();
         if (_scope.IsDrafting)
         {

@@ -78,8 +78,9 @@ internal static class ConnectionTable
             Syntax = "[token [milliseconds]]",
             Summary = "Return a causal session token, or wait until this node has caught up with one",
         },
-        new(Group, "kvresume", -2, Resuming | Write, NoKey, Resumption.Resume)
+        new(Group, "kvresume", -2, Resuming | Write | Routed, NoKey, Resumption.Resume)
         {
+            Reach = Reach.Session,
             Traits = CommandTraits.Resumes | CommandTraits.NeedsNoPermission | CommandTraits.SkipsSelectedDatabase
                 | CommandTraits.EndsPause,
             IsSecret = static (_, index) => index == 1,

@@ -160,7 +160,7 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
                 session?.CarriedWatch = from.Rest().ToArray();
                 break;
             case FrameKind.Numbers when session is not null:
-                all.Bindings.ReadNumbers(ref from, session.Session);
+                RequestReader.ReadNumbers(ref from, session.Session, all.Bindings);
                 session.HasNumbers = true;
                 break;
             case FrameKind.Cancel:

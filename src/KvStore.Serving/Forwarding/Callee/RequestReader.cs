@@ -9,6 +9,7 @@ using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Serving.Forwarding.Links;
+using KvStore.Serving.Pipeline.Resuming;
 using KvStore.Serving.Pipeline.Tracking;
 using KvStore.Serving.Sessions;
 
@@ -97,6 +98,23 @@ internal sealed class RequestReader(CommandTable table, Quorum quorum, ClientTra
     /// <summary>Applies the connection's address and user.</summary>
     public void ReadClient(ref ByteReader from, ClientSession session) =>
         (session.Address, session.User) = (from.ShortText(), FindUser(from.Block().Span, from.Block().Span));
+
+    /// <summary>Applies a <see cref="FrameKind.Numbers"/>.</summary>
+    public static void ReadNumbers(ref ByteReader from, ClientSession session, Bindings bindings)
+    {
+        var id = new UInt128(from.UInt64(), from.UInt64());
+        var binding = bindings.Find(id, ticket: from.UInt64());
+        if (session.Numbering is not { } numbering || numbering.Session != id || numbering.Binding != binding)
+            session.Numbering = numbering = new(session, id, binding);
+        (var acknowledged, numbering.BatchStart) = (from.Number(), from.Number());
+        numbering.Places.Clear();
+        for (var left = from.Count(sizeof(int)); left > 0; left--)
+            numbering.Places.Add(from.Int32());
+        (numbering.PartLabel, numbering.ReplyPlace) = (from.Block().ToArray(), default);
+        numbering.PointAt(0);
+        numbering.Acknowledge(acknowledged);
+        binding?.Journal.Add(from.Rest().Span);
+    }
 
     /// <summary>Applies the connection's options of CLIENT TRACKING.</summary>
     public void ReadTracking(ref ByteReader from, ClientSession session)

@@ -27,6 +27,7 @@ internal sealed class ClientRoutes(
     private RemoteReply[] _replies = [];
     private Dictionary<string, ForwardedWrites>? _writes;
     private int _stored;
+    private long _storedEpoch;
     private int _inFlight;
 
     /// <summary>Names the connection among those of this process.</summary>
@@ -45,6 +46,9 @@ internal sealed class ClientRoutes(
 
     /// <summary>The number of its last request.</summary>
     public long Requests { get; set; }
+
+    /// <summary>True if the slot map has changed since it asked for the replies that wait for their turn.</summary>
+    public bool KeysMayHaveMoved => _storedEpoch != replica.Groups.Map.Epoch;
 
     /// <summary>The size of the replies that wait for their turn.</summary>
     public long StoredBytes { get; private set; }
@@ -145,6 +149,7 @@ internal sealed class ClientRoutes(
         handle.MayRepeat.Clear();
         // The next read must not show an earlier state than this request does.
         session.Batch.Read = null;
+        _storedEpoch = _stored == 0 ? replica.Groups.Map.Epoch : _storedEpoch;
         Asked.Add(handle);
         _inFlight++;
         if (handle.Target != Target.Leader)
@@ -259,6 +264,9 @@ internal sealed class ClientRoutes(
     {
         var numbering = session.Numbering!;
         numbering.IsUnbound |= outcome == RunOutcome.Unbound;
+        if (outcome == RunOutcome.Ran && handle.IsForLeader
+            && numbering.Groups!.UnsentTo(handle.Link.Group) is { } sent)
+            sent.DropBefore(sent.End);
         // The next attempt would be too long again.
         var isFinal = outcome == RunOutcome.Failed && handle.Replies[^1].Span.StartsWith("-ERR the writes exceed"u8);
         var isLost = outcome == RunOutcome.Lost ? handle.Unrepeatable > 0 : outcome == RunOutcome.Failed;

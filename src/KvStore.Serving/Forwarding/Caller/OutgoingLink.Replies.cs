@@ -91,7 +91,7 @@ internal sealed partial class OutgoingLink
             Finish(handle, RunOutcome.InDoubt);
             return;
         }
-        if (handle is { Unrepeatable: > 0, Replies.Count: > 0 })
+        if (handle is { Unrepeatable: > 0, Replies.Count: > 0, Client.Gather: not { IsOfConnection: true } })
             NoteWrite(handle, reached);
         if (reached is null && NeedsLeadersMutations(handle))
             outcome = handle.Unrepeatable > 0 ? RunOutcome.Lost : otherwise;

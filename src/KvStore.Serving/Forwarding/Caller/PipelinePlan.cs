@@ -62,9 +62,11 @@ internal sealed class PipelinePlan(
             // One request has one format of replies.
             if (batch[at].IsText != batch[at - 1].IsText)
                 return;
-            if (client.HasAnswered(at))
-                continue;
-            if (!TryAdd(batch, ref at, client.Session))
+            var isAnswered = client.HasAnswered(at);
+            // Its key may have moved, and the new group must get that reply before a later write (BoundGroups).
+            if (isAnswered && client.Session.IsResumable && client.KeysMayHaveMoved)
+                return;
+            if (!isAnswered && !TryAdd(batch, ref at, client.Session))
                 return;
         }
     }
@@ -105,7 +107,8 @@ internal sealed class PipelinePlan(
         if (session.Continuation is not null)
             return false;
         // The next commands may have run already.
-        if (session.Numbering is { Replay.HasKeptReplies: true })
+        if (session.Numbering is { Replay: { } replay, Number: var number }
+            && (number < replay.KeptEnd || !replay.IsComplete))
             return false;
         // CLIENT CACHING is for one command.
         if (session.Tracking is { HasCachingFlag: true })

@@ -71,7 +71,8 @@ internal sealed class RemoteReplies(CallStatistics statistics, Replica replica, 
         var calls = handle.Calls?[last].ToLookup(static call => call.Step);
         // EXEC gets the shares of its queued commands.
         var microseconds = share * Math.Max(last - first, 1);
-        var reply = new RemoteReply(handle.Replies[last], ranHere, calls, microseconds, handle.IsNumbered);
+        var isJournaled = handle is { IsNumbered: true, IsForLeader: true };
+        var reply = new RemoteReply(handle.Replies[last], ranHere, calls, microseconds, isJournaled);
         handle.Client.Store(handle.Items[last], reply);
         for (var step = first; step < last; step++)
             handle.Client.Store(handle.Items[step], new(handle.Replies[step], ranHere, Microseconds: share));

@@ -5,7 +5,6 @@ using KvStore.Serving.Forwarding.Caller.Splitting;
 using KvStore.Serving.Forwarding.Links;
 using KvStore.Serving.Pipeline;
 using KvStore.Serving.Pipeline.Blocking;
-using KvStore.Serving.Pipeline.Resuming;
 using KvStore.Serving.Sessions;
 using KvStore.Serving.Users;
 using KvStore.Serving.Views;
@@ -106,14 +105,12 @@ internal sealed class ReplyRelay(
         // Only this node knows whether the command is part of a pipeline.
         if (IsSlotMoving(reply))
             return Verdict.Refuse(Errors.SlotMoving, spec.Role);
-        if (answer.IsJournaled)
-            session.Numbering?.OnJournaledElsewhere();
+        session.Numbering?.ReplyPlace =
+            answer.IsJournaled && !client.KeysMayHaveMoved ? ReplyPlace.Leader : ReplyPlace.None;
         if (spec.Role == TransactionRole.Executes)
             RelayTransaction(answer, ref context);
         else if (spec.Has(CommandFlags.Watches))
             RelayWatch(reply, client, in context);
-        else if (spec.Has(CommandTraits.Resumes) && !RespValues.IsError(reply))
-            Resumption.Take(RespValues.BytesOf(reply), binding: null, in context);
         else
             context.Reply.Relay(reply.Span);
 

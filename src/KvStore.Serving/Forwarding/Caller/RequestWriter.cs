@@ -8,11 +8,11 @@ using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Forwarding.Caller.Splitting;
 using KvStore.Serving.Forwarding.Links;
 using KvStore.Serving.Pipeline;
 using KvStore.Serving.Pipeline.Blocking;
 using KvStore.Serving.Pipeline.Routing;
-using KvStore.Serving.Pipeline.Resuming;
 using KvStore.Serving.Sessions;
 
 namespace KvStore.Serving.Forwarding.Caller;
@@ -34,13 +34,12 @@ internal sealed partial class RequestWriter(
     /// <summary>Begins a request for which <see cref="ClientRoutes.Ask"/> was called.</summary>
     /// <param name="handle">The session.</param>
     /// <param name="context">The connection's current command.</param>
-    /// <param name="region">For a command on all keys: the ranges that the callee's group must serve.</param>
+    /// <param name="gather">The command, if this is a part of it.</param>
     /// <param name="writes">For WAIT: the connection's writes in that group.</param>
     public void Begin(
-        SessionHandle handle, ref readonly CommandContext context, KeyRegion region = default,
-        VersionVector? writes = null)
+        SessionHandle handle, ref readonly CommandContext context, Gather? gather = null, VersionVector? writes = null)
     {
-        var session = context.Session;
+        var (session, region) = (context.Session, gather is { ExpectsRegion: true } ? handle.Region : default);
         (_handle, _commands, handle.SentAt) = (handle, 0, time.GetTimestamp());
         if (session.Tracking is not null && handle is { Link.IsPeer: true, IsForLeader: true })
             reads.Hold(handle, in context);
@@ -48,7 +47,7 @@ internal sealed partial class RequestWriter(
         WriteTracking(handle, isLate: true);
         handle.UsesWatch = context.Spec.Has(CommandFlags.Watches) || context.Spec.Role == TransactionRole.Executes;
         WriteWatch(handle);
-        WriteNumbers(handle);
+        NumbersFrame.Write(handle, gather, replica, transport);
 
         var doubt = (session.Continuation as BlockedClient)?.Doubt;
         var flags = FlagsOf(handle, in context)
@@ -223,16 +222,6 @@ internal sealed partial class RequestWriter(
         var to = transport.BeginFrame(FrameKind.Watch, handle.Id);
         if (session.Transaction is not null)
             session.Watch!.Write(to);
-        transport.EndFrame(handle.Link.Link);
-    }
-
-    // Such a request is never repeated. Its client resumes instead.
-    private void WriteNumbers(SessionHandle handle)
-    {
-        if (handle is not { IsForLeader: true, Client.Session.Numbering: { } numbering })
-            return;
-        handle.IsNumbered = true;
-        Bindings.WriteNumbers(transport.BeginFrame(FrameKind.Numbers, handle.Id), numbering);
         transport.EndFrame(handle.Link.Link);
     }
 

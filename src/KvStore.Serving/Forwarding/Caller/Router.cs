@@ -53,6 +53,8 @@ internal sealed class Router(
             return nodeCalls.Start(ref context);
         if (spec.Reach == Reach.AllNodes)
             return nodeCalls.StartOnAll(ref context);
+        if (spec.Has(CommandTraits.Resumes))
+            return ResumeGather.Of(in context, targets) is { } gather ? Scatter(gather, ref context) : Verdict.Answered;
 
         // The callee must have a script that this pipeline has loaded before it gets the EVALSHA.
         if (session.Announcement is { IsOver: false } announcement)
@@ -70,11 +72,11 @@ internal sealed class Router(
         return Send(batch, replica.Groups.Name, target, ref context);
     }
 
-    /// <summary>Sends the first parts of a command that has asked to be split.</summary>
-    public Verdict Scatter(GatherStart start, ref CommandContext context)
+    /// <summary>Sends the first parts of a command.</summary>
+    public Verdict Scatter(Gather gather, ref CommandContext context)
     {
         var client = targets.RoutesOf(context.Session);
-        client.Gather = start.Gather;
+        (client.Gather, context.Session.Continuation) = (gather, null);
         return scatterer.Continue(client, ref context);
     }
 

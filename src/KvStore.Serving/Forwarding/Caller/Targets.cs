@@ -33,6 +33,8 @@ internal sealed class Targets(
 
     public bool HasLeader(string group, Target target) => nodes.LeaderOf(group, target) is not null;
 
+    public bool HasLiveLeader(string group) => nodes.LeaderOf(group) is { } leader && replica.Health.Of(leader).Answers;
+
     /// <summary>A connection's session at a leader or replica; null if the group has none.</summary>
     public SessionHandle? SessionAt(string group, Target target, ClientRoutes client)
     {

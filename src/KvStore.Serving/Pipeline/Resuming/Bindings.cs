@@ -1,5 +1,4 @@
 using KvStore.Core;
-using KvStore.Core.Binary;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.MutationStreams;
@@ -19,31 +18,9 @@ internal sealed class Bindings(Replica replica)
     private (IncarnationId Leader, VersionStamp? Term) _term;
     private long _announceAtMs;
 
-    /// <summary>Writes a connection's state for the leader that runs its next request.</summary>
-    public static void WriteNumbers(ByteWriter to, Numbering numbering)
-    {
-        to.UInt64((ulong)(numbering.Session >> 64));
-        to.UInt64((ulong)numbering.Session);
-        to.UInt64(numbering.Ticket);
-        to.Int64(numbering.Number);
-        to.Int64(numbering.Acknowledged);
-        to.Int64(numbering.Journal.First);
-        to.Rest(numbering.Binding is null ? numbering.Journal.Entries : []);
-    }
-
-    /// <summary>Applies that to a remote session.</summary>
-    public void ReadNumbers(ref ByteReader from, ClientSession remote)
-    {
-        var (id, ticket) = (new UInt128(from.UInt64(), from.UInt64()), from.UInt64());
-        if (remote.Numbering is not { } numbering || (numbering.Session, numbering.Ticket) != (id, ticket))
-        {
-            var binding = _all.GetValueOrDefault(id) is { } found && found.Ticket == ticket ? found : null;
-            remote.Numbering = numbering = new(remote, id, ticket, binding, firstToRun: 0);
-        }
-        numbering.Number = from.Number();
-        numbering.Acknowledge(from.Number());
-        numbering.Journal.Add(from.Number(), from.Rest().Span);
-    }
+    /// <summary>A session's binding; null unless it has this ticket.</summary>
+    public Binding? Find(UInt128 id, ulong ticket) =>
+        _all.GetValueOrDefault(id) is { } binding && binding.Ticket == ticket ? binding : null;
 
     /// <summary>Why a connection's writes would leave no receipts for later leaders; null if they do.</summary>
     public string? Obstacle(ClientSession session)
@@ -52,8 +29,6 @@ internal sealed class Bindings(Replica replica)
             return "not all nodes are upgraded";
         if (replica.MayFallBack || replica.CopyWait.Mode == CopyMode.Off)
             return "writes are acknowledged without a majority";
-        if (replica.Groups.IsRouting)
-            return "the keys are on several groups";
         var levels = session.PreferredLevels;
         return HasReceipts(levels.Write) && HasReceipts(levels.OfConditionals) && levels.Read != ConsistencyLevel.All
             ? null
@@ -71,12 +46,13 @@ internal sealed class Bindings(Replica replica)
     }
 
     /// <summary>Gives a session to a connection, whose earlier one ends.</summary>
-    public Binding Bind(UInt128 id, long acknowledged, long first, ClientSession session)
+    public Binding Bind(
+        UInt128 id, long acknowledged, SessionMembers members, KeptSession? kept, ClientSession session)
     {
         FollowTerm();
         End(session.Binding);
         Revoke(id);
-        var binding = session.Binding = _all[id] = new(id, first, replica.Writes.Receipts);
+        var binding = session.Binding = _all[id] = new(id, members.ToBytes(), kept, replica.Writes.Receipts);
         binding.Acknowledge(acknowledged);
         binding.Ticket = binding.Announce();
         return binding;

@@ -3,71 +3,66 @@ using System.Security.Cryptography;
 using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Core.Binary;
-using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.MutationStreams;
+using KvStore.Protocol.Resp;
 using KvStore.Serving.Sessions;
 
 namespace KvStore.Serving.Pipeline.Resuming;
 
+/// <summary>A leader's answer to its part of KVRESUME.</summary>
+/// <param name="Ticket">Names the binding; 0 if it does not know the session.</param>
+/// <param name="Members">As its receipts name them from now on.</param>
+/// <param name="LostEnd">The entries of commands before this one may be missing.</param>
+/// <param name="End">No command from this one on has written in its group.</param>
+/// <param name="Entries">Those of a <see cref="ReplyJournal"/>.</param>
+internal sealed record GroupAnswer(
+    ulong Ticket, SessionMembers Members, long LostEnd, long End, ReadOnlyMemory<byte> Entries)
+{
+    public static GroupAnswer Read(ReadOnlyMemory<byte> bytes)
+    {
+        var from = new ByteReader(bytes, "answer to KVRESUME");
+        return new(from.UInt64(), SessionMembers.Read(from.Block().Span), from.Int64(), from.Int64(), from.Rest());
+    }
+
+    public static void Write(ByteWriter to, ulong ticket, SessionMembers members, KeptSession? kept)
+    {
+        to.UInt64(ticket);
+        to.Block(members.ToBytes());
+        to.Int64(kept?.FindLostEnd() ?? 0);
+        to.Int64(kept?.End ?? 0);
+        var receipts = kept?.Receipts.DistinctBy(static receipt => receipt.Serial) ?? [];
+        foreach (var receipt in receipts.OrderBy(static receipt => receipt.Serial))
+            to.Rest(receipt.Replies);
+    }
+}
+
 /// <summary>
-/// KVRESUME. The leader binds the session and answers with what has run, and the client's node takes that answer.
-/// <code>answer = ticket 8 (0 if the session is unknown), count 4, entries of a ReplyJournal</code>
+/// A leader's part of KVRESUME, which the client's node sends: it binds the session, and answers with what has run.
+/// <code>KVRESUME id first count may-begin members</code>
 /// </summary>
 internal static class Resumption
 {
-    /// <summary>No client has more unanswered commands, and no answer more entries.</summary>
-    private const long MaxCommands = 1 << 20;
-
-    /// <summary>Runs on the leader.</summary>
-    public static void Resume(ref CommandContext context)
+    public static RequestArguments PartOf(
+        ref readonly CommandContext context, long first, long count, bool mayBegin, SessionMembers members)
     {
-        if (!TryReadRange(in context, out var first, out var count, out _))
-            return;
-        var (id, receipts) = (IdOf(in context), context.Replica.Writes.Receipts);
-        var kept = receipts.Find(id);
-        if (kept is not null && (count == 0 || kept.Acknowledged > first || kept.End > first + count))
-        {
-            context.Reply.Error("ERR the session has gone on beyond these commands; begin one with a new id"u8);
-            return;
-        }
-        if (kept is null && count > 0 && receipts.AreComing)
-        {
-            context.Reply.Error("TRYAGAIN the leader is fetching the sessions that it has missed"u8);
-            return;
-        }
-        var binding = count == 0 || kept is not null
-            ? context.Bindings.Bind(id, first, Math.Max(first, kept?.End ?? 0), context.Session)
-            : null;
-        if (binding is null)
-        {
-            context.Bindings.Revoke(id);
-            // As with a binding's first receipt, the reply waits for a majority to confirm this leader.
-            receipts.Add(new SessionReceipt(Session: 0, Acknowledged: 0, First: 0, Count: 0), []);
-        }
-        var answer = new ByteWriter();
-        answer.UInt64(binding?.Ticket ?? 0);
-        WriteKept(answer, kept, first);
-        if (context.Session.Remote is null)
-            Take(answer.Bytes, binding, in context);
-        else
-            context.Reply.Bulk(answer.Bytes);
+        var arguments = new ArgumentList();
+        arguments.Add(context[0]);
+        arguments.Add(context[1]);
+        foreach (var number in (ReadOnlySpan<long>)[first, count, Convert.ToInt64(mayBegin)])
+            arguments.Add(Encoding.ASCII.GetBytes($"{number}"));
+        arguments.Add(members.ToBytes());
+        return arguments.Take(0, arguments.Count);
     }
 
-    /// <summary>Numbers the connection's commands from now on, and replies how many may have run.</summary>
-    public static void Take(ReadOnlySpan<byte> answer, Binding? binding, ref readonly CommandContext context)
+    public static void Resume(ref CommandContext context)
     {
-        TryReadRange(in context, out var first, out var count, out var waitedMs);
-        var from = ByteReader.OfSpan(answer, "answer to KVRESUME");
-        var (ticket, kept) = (from.UInt64(), from.Int32());
-        context.Session.Numbering = new(context.Session, IdOf(in context), ticket, binding, firstToRun: first + kept)
+        if (context.Count != 6)
         {
-            Number = first,
-            Replay = count == 0 ? null : new(from.Take(from.Remaining).ToArray(), count, isKnown: ticket != 0)
-            {
-                WaitedMs = waitedMs,
-            },
-        };
-        context.Reply.Integer(ticket == 0 ? count : kept);
+            context.Reply.Error(Errors.Syntax);
+            return;
+        }
+        if (context.TryInteger(2, out var first) && context.TryInteger(3, out var count))
+            Resume(first, count, mayBegin: context[4] is [(byte)'1'], ref context);
     }
 
     /// <summary>KVACK that no batch has consumed.</summary>
@@ -81,48 +76,41 @@ internal static class Resumption
         context.Reply.Ok();
     }
 
-    private static bool TryReadRange(
-        ref readonly CommandContext context, out long first, out long count, out long waitedMs)
-    {
-        (first, count, waitedMs) = (0, 0, 0);
-        if (context.Count is not (2 or 4 or 5))
-            return context.Refuse(Errors.Syntax);
-        if (context.Count == 2)
-            return true;
-        if (!context.TryInteger(2, out first) || !context.TryInteger(3, out count))
-            return false;
-        if (context.Count == 5 && !context.TryInteger(4, out waitedMs))
-            return false;
-        return (first is >= 0 and < long.MaxValue / 2 && count is > 0 and <= MaxCommands && waitedMs >= 0)
-            || context.Refuse(Errors.NotAnInteger);
-    }
-
-    // It includes the user, so that nobody can read or take over another's session.
-    private static UInt128 IdOf(ref readonly CommandContext context)
+    /// <summary>It includes the user, so that nobody can read or take over another's session.</summary>
+    public static UInt128 IdOf(ref readonly CommandContext context)
     {
         byte[] name = [.. SHA256.HashData(context[1]), .. Encoding.UTF8.GetBytes(context.Session.User.Name)];
         return BinaryPrimitives.ReadUInt128LittleEndian(SHA256.HashData(name));
     }
 
-    private static void WriteKept(ByteWriter to, KeptSession? kept, long first)
+    private static void Resume(long first, long count, bool mayBegin, ref CommandContext context)
     {
-        var (next, end) = (first, Math.Max(first, kept?.End ?? 0));
-        to.Int32((int)(end - first));
-        foreach (var (start, count, replies) in kept?.Receipts.OrderBy(static receipt => receipt.First).ToList() ?? [])
+        var (id, receipts) = (IdOf(in context), context.Replica.Writes.Receipts);
+        var kept = receipts.Find(id);
+        if (kept is not null && (count == 0 || kept.Acknowledged > first || kept.End > first + count))
         {
-            WriteLost(start);
-            ReadOnlySpan<byte> rest = replies;
-            for (var number = start; number < Math.Min(next, start + count); number++)
-                ReplyJournal.Read(ref rest, out _);
-            to.Rest(rest);
-            next = Math.Max(next, start + count);
+            context.Reply.Error("ERR the session has gone on beyond these commands; begin one with a new id"u8);
+            return;
         }
-        WriteLost(end);
-
-        void WriteLost(long until)
+        if (kept is null && !mayBegin && receipts.AreComing)
         {
-            for (; next < until; next++)
-                to.Int32((int)KeptAs.Lost);
+            context.Reply.Error("TRYAGAIN the leader is fetching the sessions that it has missed"u8);
+            return;
         }
+        var (ticket, members) = (0UL, SessionMembers.None);
+        if (mayBegin || kept is not null)
+        {
+            members = SessionMembers.Read(kept is null ? [] : kept.Members.Span).With(SessionMembers.Read(context[5]));
+            ticket = context.Bindings.Bind(id, first, members, kept, context.Session).Ticket;
+        }
+        else
+        {
+            context.Bindings.Revoke(id);
+            // As with a binding's first receipt, the reply waits for a majority to confirm this leader.
+            receipts.Add(default, [], []);
+        }
+        var answer = new ByteWriter();
+        GroupAnswer.Write(answer, ticket, members, kept);
+        context.Reply.Bulk(answer.Bytes);
     }
 }

@@ -20,6 +20,9 @@ internal class DatabaseGather(CommandSpec spec) : Gather
     /// <inheritdoc/>
     public override bool ExpectsRegion => true;
 
+    /// <inheritdoc/>
+    public override bool IsResumable => spec.Writes;
+
     protected IEnumerable<ReadOnlyMemory<byte>> Replies => _replies.Select(static part => part.Reply);
 
     private KeyRegion Covered => _replies.Aggregate(KeyRegion.None, static (all, part) => all.With(part.Region));
@@ -43,6 +46,13 @@ internal class DatabaseGather(CommandSpec spec) : Gather
 
     /// <inheritdoc/>
     public override void Take(SessionHandle handle, ReadOnlyMemory<byte> reply) => _replies.Add((handle.Region, reply));
+
+    /// <summary>Takes in the reply to a part that an earlier connection has sent under these pins.</summary>
+    public void Take(KeyRegion region, PinTable pins, ReadOnlyMemory<byte> reply)
+    {
+        _pins = pins;
+        _replies.Add((region, reply));
+    }
 
     /// <inheritdoc/>
     public override void Join(ref CommandContext context)

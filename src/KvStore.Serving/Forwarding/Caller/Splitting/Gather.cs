@@ -31,6 +31,12 @@ internal abstract class Gather
     /// <summary>True if a group must serve exactly the region of its part.</summary>
     public virtual bool ExpectsRegion => false;
 
+    /// <summary>True if its parts write no keys, although they leave mutations.</summary>
+    public virtual bool IsOfConnection => false;
+
+    /// <summary>True if a resumed session goes on with the parts that remain (<see cref="KeptParts"/>).</summary>
+    public virtual bool IsResumable => false;
+
     /// <summary>The parts that remain to be run under a map; none once the command is complete.</summary>
     public abstract List<Part> Split(SlotMap map, ref readonly CommandContext context);
 
@@ -39,6 +45,9 @@ internal abstract class Gather
 
     /// <summary>The connection's writes in a group, if its part needs to know them.</summary>
     public virtual VersionVector? WritesIn(string group, ref readonly CommandContext context) => null;
+
+    /// <summary>Leaves out a group that does not answer; false if the command must fail.</summary>
+    public virtual bool TryDoWithout(string group, ref readonly CommandContext context) => false;
 
     /// <summary>Takes in the reply to a part, which is not an error.</summary>
     public abstract void Take(SessionHandle handle, ReadOnlyMemory<byte> reply);

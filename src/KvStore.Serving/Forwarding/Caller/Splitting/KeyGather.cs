@@ -15,6 +15,9 @@ internal sealed class KeyGather(CommandSpec spec, int count) : Gather
     private readonly ReadOnlyMemory<byte>[] _replies = new ReadOnlyMemory<byte>[count];
     private long _sum;
 
+    /// <inheritdoc/>
+    public override bool IsResumable => spec.Writes;
+
     // An argument after the keys, which every part needs.
     private bool HasPath => spec.Keys.Last < -1;
 
@@ -52,10 +55,13 @@ internal sealed class KeyGather(CommandSpec spec, int count) : Gather
     }
 
     /// <inheritdoc/>
-    public override void Take(SessionHandle handle, ReadOnlyMemory<byte> reply)
+    public override void Take(SessionHandle handle, ReadOnlyMemory<byte> reply) => Take(handle.Items, reply);
+
+    /// <summary>Takes in the reply to the part with the keys at these positions.</summary>
+    public void Take(List<int> keys, ReadOnlyMemory<byte> reply)
     {
         var values = ReturnsValues ? RespValues.ElementsOf(reply) : default;
-        foreach (var key in handle.Items)
+        foreach (var key in keys)
             _replies[key] = ReturnsValues ? RespValues.Take(ref values) : reply;
         if (spec.Response == ResponsePolicy.Sum)
             _sum += RespValues.NumberOf(reply);

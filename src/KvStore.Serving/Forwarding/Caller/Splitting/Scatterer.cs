@@ -4,6 +4,7 @@ using KvStore.Core.Replication.Sharding;
 using KvStore.Protocol.Resp;
 using KvStore.Serving.Forwarding.Links;
 using KvStore.Serving.Pipeline;
+using KvStore.Serving.Sessions;
 using KvStore.Serving.Views;
 
 namespace KvStore.Serving.Forwarding.Caller.Splitting;
@@ -39,7 +40,8 @@ internal sealed class Scatterer(Groups groups, Targets targets, RequestWriter wr
         return verdict;
     }
 
-    private static bool HasWritten(Gather gather, CommandSpec spec) => gather.HasRun && spec.Writes;
+    private static bool HasWritten(Gather gather, CommandSpec spec) =>
+        gather is { HasRun: true, IsOfConnection: false } && spec.Writes;
 
     // Empty if the part must be sent again.
     private static ReadOnlyMemory<byte> ReplyOf(SessionHandle handle, CommandSpec spec)
@@ -122,9 +124,15 @@ internal sealed class Scatterer(Groups groups, Targets targets, RequestWriter wr
         if (!gather.Error.IsEmpty)
             return Fail(gather, ref context);
         if (bounced is not null && retries.AfterBounce(new(bounced), bounced.IsOptional, ref context) is { } verdict)
-            return verdict;
+            return SendUnless(verdict, bounced.Link.Group, client, gather, ref context);
         return Send(client, gather, ref context);
     }
+
+    private Verdict SendUnless(
+        Verdict verdict, string group, ClientRoutes client, Gather gather, ref CommandContext context) =>
+        verdict.Kind == VerdictKind.Refuse && gather.TryDoWithout(group, in context)
+            ? Send(client, gather, ref context)
+            : verdict;
 
     private Verdict Send(ClientRoutes client, Gather gather, ref CommandContext context)
     {
@@ -135,12 +143,15 @@ internal sealed class Scatterer(Groups groups, Targets targets, RequestWriter wr
             if (context.IsSuspended)
                 return Verdict.Wait;
             context.Session.Bounces = default;
+            context.Session.Numbering?.ReplyPlace = gather.IsOfConnection ? default : ReplyPlace.None;
             context.Executor.NoteRelayed(context.Spec, context.Arguments, context.Session, context.Reply);
             return Verdict.Answered;
         }
         // Nothing is sent unless all parts can be.
         if (context.Server.Closed && parts.Exists(part => part.Group == groups.Name))
             return Verdict.Refuse(Errors.Stopping);
+        if (gather.IsResumable && context.Session.Numbering is { IsUnbound: true })
+            return Verdict.Refuse(Errors.Unbound);
         if (gather is KeyGather && DenialOf(parts, in context) is { } denial)
             return Verdict.Refuse(denial);
         if (parts.Exists(part => !part.Region.Within(groups.Map.Fenced).IsEmpty))
@@ -152,7 +163,10 @@ internal sealed class Scatterer(Groups groups, Targets targets, RequestWriter wr
                 ? Target.Leader
                 : targets.Of(part.Group, spec, part.Arguments, context.Session);
             if (targets.SessionAt(part.Group, target, client) is not { } handle)
-                return retries.AwaitNode(part.Group, target, ref context);
+            {
+                var verdict = retries.AwaitNode(part.Group, target, ref context);
+                return SendUnless(verdict, part.Group, client, gather, ref context);
+            }
             handles.Add(handle);
         }
 
@@ -162,7 +176,7 @@ internal sealed class Scatterer(Groups groups, Targets targets, RequestWriter wr
             handle.Items.AddRange(part.Keys);
             handle.Region = part.Region;
             var writes = gather.WritesIn(part.Group, in context);
-            writer.Begin(handle, in context, gather.ExpectsRegion ? part.Region : default, writes);
+            writer.Begin(handle, in context, gather, writes);
             writer.Add(spec, part.Arguments);
             writer.End();
         }
