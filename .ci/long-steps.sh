@@ -258,7 +258,8 @@ step_resumed() {
     && quiet micromamba create -y -q -p "$work/queues/arq" -c conda-forge --override-channels arq \
     && quiet dotnet build tests/clients/counters/dotnet -c Release \
     && CLIENT_MODULES="$work/queues" tests/chaos/failover resumed messages --rounds 10 \
-      --libraries arq,bullmq,celery,rq,sidekiq
+      --libraries arq,bullmq,celery,rq,sidekiq \
+    && tests/chaos/failover resumed --groups 2 --rounds 4
 }
 
 step memory 20m "a full container answers OOM; needs network namespaces"

@@ -5,12 +5,17 @@ import time
 
 RETRY_PAUSE_SECONDS = 0.2
 JOB_INTERVAL_SECONDS = int(os.environ.get("JOB_INTERVAL_MS", 0)) / 1000
+MAX_BACKLOG_BYTES = int(os.environ.get("MAX_BACKLOG_BYTES", 0))
 
 
 def record(file, job):
     # One short append is atomic, so processes can share the file.
     with open(file, "a") as lines:
         lines.write(f"{job}\n")
+
+
+def backlog_bytes():
+    return os.path.getsize("acknowledged") - os.path.getsize("ran")
 
 
 def produce(enqueue, prefix, count):
@@ -29,3 +34,5 @@ def produce(enqueue, prefix, count):
             record("acknowledged", job)
             count -= 1
             time.sleep(JOB_INTERVAL_SECONDS)
+            while MAX_BACKLOG_BYTES and backlog_bytes() > MAX_BACKLOG_BYTES:
+                time.sleep(JOB_INTERVAL_SECONDS)

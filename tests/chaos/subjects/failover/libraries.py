@@ -32,23 +32,26 @@ DRAIN_SECONDS = 70
 ENDLESS = 10**9
 # Slow enough for the workers of every library, so that they often wait for a job.
 JOB_INTERVAL_MS = 50
+# A paced producer waits while about 50 jobs have not run, so that a busy machine does not bury its workers.
+MAX_BACKLOG_BYTES = 500
 WORKER_HOSTS = (2, 3)
 
 
 class Library:
-    def __init__(self, name, network, work, producer_host=2, worker_hosts=WORKER_HOSTS):
+    def __init__(self, name, network, work, producer_host=2, worker_hosts=WORKER_HOSTS, is_paced=False):
         self.name, self.network, self.folder = name, network, work / name
         self.folder.mkdir()
         self.restarts, self.is_producing = 0, True
         for file in ("acknowledged", "failed", "received", "ran"):
             (self.folder / file).touch()
-        self.worker_hosts = worker_hosts
+        self.worker_hosts, self.is_paced = worker_hosts, is_paced
         self.workers = [self.start(host, "work", str(index + 2)) for index, host in enumerate(worker_hosts)]
         self.producer = self.start(producer_host, "produce", "job", str(ENDLESS))
 
     def start(self, node, role, *arguments):
         command = [*self.network.launcher(node), *PROGRAMS[self.name], role, "6100", *arguments]
         environment = os.environ | {"SCENARIO": "healthy", "JOB_INTERVAL_MS": str(JOB_INTERVAL_MS)}
+        environment["MAX_BACKLOG_BYTES"] = str(MAX_BACKLOG_BYTES * self.is_paced)
         with (self.folder / f"{role}{node}.log").open("a") as log:
             streams = {"stdin": subprocess.DEVNULL, "stdout": log, "stderr": log}
             return subprocess.Popen(command, cwd=self.folder, env=environment, start_new_session=True, **streams)

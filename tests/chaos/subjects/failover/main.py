@@ -200,6 +200,7 @@ def add_options(parser):
     add_list(parser, "--failures", sorted({*FAILURES, *RESUMED_FAILURES}), ())
     add_list(parser, "--libraries", PROGRAMS, ())
     parser.add_argument("--rounds", type=int, default=20)
+    parser.add_argument("--groups", type=int, default=1, help="for resumed; their leaders fail in turn")
     parser.add_argument("--keys", type=int, default=1_000_000, help="for tail")
     parser.add_argument("--level", default="linearizable")
     parser.add_argument("--wait-for-copy", choices=("auto", "on", "off"), default="auto", help="unless in rounds")

@@ -14,7 +14,17 @@ from harness.network import Network
 from harness.proxy import proxy_of
 from harness.verdicts import attempt, say
 from harness.waiting import holds_within, wait_until
-from harness.workloads import Consumer, Counter, Locker, Producer, Transactor, check_clients, progress, stop_clients
+from harness.workloads import (
+    Consumer,
+    Counter,
+    Locker,
+    Producer,
+    Transactor,
+    Writer,
+    check_clients,
+    progress,
+    stop_clients,
+)
 
 from .jobs import Incidents, await_jobs, judge_jobs
 from .libraries import DRAIN_SECONDS, Library
@@ -78,7 +88,8 @@ def run_rounds(cluster, clients, counters, incidents, arguments):
     await_progress()
     for turn, failure in itertools.product(range(1, arguments.rounds + 1), arguments.failures or FAILURES):
         began = time.monotonic()
-        fail(cluster, wait_until("a node leads", lambda: cluster.leader(1)), failure, await_progress)
+        witness = cluster.hosts[turn % arguments.groups * cluster.layout.size]
+        fail(cluster, wait_until("a node leads", lambda at=witness: cluster.leader(at)), failure, await_progress)
         cluster.await_whole()
         await_progress()
         calls = [call for one in clients if not isinstance(one, Consumer) for call in one.calls if call.end >= began]
@@ -90,12 +101,16 @@ def run_rounds(cluster, clients, counters, incidents, arguments):
 
 
 def run_resumed(arguments, work):
-    with Cluster(Layout(level="default"), work) as cluster, contextlib.ExitStack() as stack:
+    with Cluster(Layout(groups=arguments.groups, level="default"), work) as cluster, contextlib.ExitStack() as stack:
         cluster.start(*cluster.hosts)
         cluster.await_whole()
+        if arguments.groups > 1:
+            error = cluster.nodes[1].move_slots()
+            yield not error, f"the slots are spread over {arguments.groups} groups{f': {error}' if error else ''}"
         nodes = [f"{Network.address(host)}:{GATEWAY_PORT}" for host in cluster.hosts]
         proxy = stack.enter_context(proxy_of(cluster))
-        kinds = (Counter, Transactor, Locker, Producer, Consumer)
+        # The others use several slots at once.
+        kinds = (Counter, Locker, *((Transactor, Producer, Consumer) if arguments.groups == 1 else (Writer,)))
         clients = [kind(number, proxy.connect) for kind in kinds for number in (1, 2)]
         for client in clients:
             client.start()
@@ -103,7 +118,7 @@ def run_resumed(arguments, work):
         programs = {"KvClient": ["kvclient", *nodes], "StackExchange.Redis": ["resp2", f"127.0.0.1:{GATEWAY_PORT}"]}
         counters = [stack.enter_context(contextlib.closing(DotNetCounter(*one, work))) for one in programs.items()]
         libraries = [
-            stack.enter_context(contextlib.closing(Library(name, cluster.network, work, 0, worker_hosts=(0, 0))))
+            stack.enter_context(contextlib.closing(Library(name, cluster.network, work, 0, (0, 0), is_paced=True)))
             for name in arguments.libraries
         ]
         yield from attempt(run_rounds(cluster, clients, counters, Incidents(libraries), arguments))
