@@ -20,6 +20,19 @@ public sealed class ResumableSessionTests
         (_session.TryRestart() ? _session.Send("") : null).ShouldBe(next);
     }
 
+    [Fact]
+    public void A_new_session_is_told_how_long_its_first_request_has_waited()
+    {
+        _session.Send("*3 $5 BLPOP $1 q $1 9 ");
+        _session.Receive(":0 ");
+        _session.Send("");
+        _session.Receive("-RENEW~leader ");
+        _session.TryRestart().ShouldBeTrue();
+        _session.WaitedMs = 7;
+
+        _session.Send("").ShouldBe("*5 $8 KVRESUME $2 id $1 0 $1 0 $1 7 ");
+    }
+
     [Theory]
     [InlineData(":0 ", false)]
     [InlineData("-NOAUTH~first ", true)]

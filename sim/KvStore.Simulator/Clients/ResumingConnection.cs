@@ -59,6 +59,7 @@ internal sealed class ResumingConnection : IClientConnection
     public void Send(ReadOnlyMemory<byte> requests)
     {
         (_troubles, _waitsSince) = (0, _queue.Now);
+        _session.EndPlain();
         _session.Add(requests.Span);
         SendOutput();
     }

@@ -43,6 +43,9 @@ internal sealed partial class ResumableSession(Func<string> newId)
     private long _shown;
     private long _doubtEnd;
 
+    // The first request that the last connection has left unanswered; -1 for none.
+    private long _interrupted = -1;
+
     // The current session, the request that it numbers 0, and what the node has been told.
     private string _id = "";
     private long _origin;
@@ -181,6 +184,7 @@ internal sealed partial class ResumableSession(Func<string> newId)
                 return false;
             _doubtEnd = Math.Max(_doubtEnd, _sent);
         }
+        _interrupted = _shown < _log.End ? _shown : -1;
         if (_doubtEnd <= _shown)
             (_mode, _doubtEnd) = (Mode.Due, 0);
         (_answered, _sent, _sentOffset) = (_log.First, _log.First, _log.OffsetOf(_log.First));
@@ -283,7 +287,10 @@ internal sealed partial class ResumableSession(Func<string> newId)
         if (verb is Verb.Opaque or Verb.Login or Verb.Subscription)
             return wasNumbered;
         (_id, _awaitsSession) = (newId(), true);
-        RequestWriter.Write(output, "KVRESUME", _id);
+        if (_sent == _interrupted)
+            RequestWriter.Write(output, "KVRESUME", _id, 0, 0, WaitedMs);
+        else
+            RequestWriter.Write(output, "KVRESUME", _id);
         return true;
     }
 }

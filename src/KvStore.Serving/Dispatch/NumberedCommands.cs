@@ -124,7 +124,7 @@ internal sealed class NumberedCommands(Bindings bindings)
         if (numbering.Replay is { } replay)
             EndReplayed(batch, replay, numbering);
         numbering.Binding?.EndCommand(numbering.Number);
-        (numbering.Number, numbering.ReplyPlace) = (numbering.Number + 1, default);
+        (numbering.Number, numbering.ReplyPlace, numbering.WaitedMs) = (numbering.Number + 1, default, 0);
     }
 
     private static bool TryReplay(CommandBatch batch, CommandSpec spec, Replay replay, ref CommandContext context)
@@ -240,7 +240,6 @@ internal sealed class NumberedCommands(Bindings bindings)
             batch.Reply.Rollback();
             batch.Reply.Error(Errors.LongReadLost);
         }
-        replay.WaitedMs = 0;
         if (numbering.Number + 1 >= replay.End)
             numbering.Replay = null;
     }

@@ -41,6 +41,9 @@ internal sealed class Numbering(ClientSession owner, UInt128 session, Binding? b
     /// <summary>The commands that the client has sent before; null once they are answered.</summary>
     public Replay? Replay { get; set; }
 
+    /// <summary>For how long the current command has waited on earlier connections.</summary>
+    public long WaitedMs { get; set; }
+
     /// <summary>True once a leader has said that it does not have the binding.</summary>
     public bool IsUnbound { get; set; }
 

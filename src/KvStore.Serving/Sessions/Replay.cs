@@ -23,9 +23,6 @@ internal sealed class Replay(long first, long count)
     /// <summary>Otherwise: the groups that have it, and a slot map under which no other has run their keys.</summary>
     public (IReadOnlySet<string> Groups, long Epoch)? Known { get; init; }
 
-    /// <summary>For how long the current command has waited on earlier connections.</summary>
-    public long WaitedMs { get; set; }
-
     /// <summary>Whether a command without an entry may have run.</summary>
     /// <param name="owner">The group of its keys; null if there is no single one.</param>
     /// <param name="epoch">Of the slot map.</param>

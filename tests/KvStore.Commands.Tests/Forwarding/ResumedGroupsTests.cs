@@ -26,7 +26,9 @@ public sealed class ResumedGroupsTests : IDisposable
     public void Commands_that_have_run_in_any_group_get_their_first_replies(string from, string to, string? killed)
     {
         string[] commands =
-            ["GET A", "GET B", "INCR A", "INCR B", "MULTI", "INCR B", "EXEC", "MGET A B", "DEL A B", "INCR B", "INCR A"];
+        [
+            "GET A", "GET B", "INCR A", "INCR B", "MULTI", "INCR B", "EXEC", "MGET A B", "DEL A B", "INCR B", "INCR A",
+        ];
         const string Replies = "$-1 $-1 :1 :1 +OK +QUEUED *1 :2 *2 $1 1 $1 2 :2 :1";
         Send(Begin(from), commands[..^1]).ShouldBe(Replies);
         if (killed is not null)

@@ -84,12 +84,14 @@ public sealed class ResumedSessionTests : IDisposable
     }
 
     [Theory]
-    [InlineData("n1")]
-    [InlineData("n2")]
-    public void A_blocking_command_keeps_its_deadline_and_the_next_has_its_own(string node)
+    [InlineData("n1", 2)]
+    [InlineData("n2", 2)]
+    [InlineData("n2", 0)]
+    public void A_blocking_command_keeps_its_deadline_and_the_next_has_its_own(string node, int inDoubt)
     {
-        Begin("n3");
-        var client = Resume(node, "0 2 9000", ":0");
+        if (inDoubt > 0)
+            Begin("n3");
+        var client = Resume(node, $"0 {inDoubt} 9000", ":0");
         var startedMs = _nodes.Net.NowMs;
 
         client.Resp("BLPOP q 10", "BLPOP q 2").ShouldBe("*-1 *-1");

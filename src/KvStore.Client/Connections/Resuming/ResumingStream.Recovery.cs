@@ -44,14 +44,15 @@ internal sealed partial class ResumingStream
     /// <summary>The time until the next attempt to begin a session, where no node had a majority.</summary>
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(2);
 
-    /// <summary>The same where the cluster's settings rule sessions out.</summary>
-    private static readonly TimeSpan PlainInterval = TimeSpan.FromSeconds(30);
+    /// <summary>It doubles up to this while nodes refuse sessions, which a new cluster does only briefly.</summary>
+    private static readonly TimeSpan MaxRetryInterval = TimeSpan.FromSeconds(30);
 
     /// <summary>The trouble is over once a connection has lasted so long, even if its request still waits.</summary>
     private static readonly TimeSpan SteadyTime = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan RoundPause = TimeSpan.FromMilliseconds(100);
 
+    private TimeSpan _plainInterval = RetryInterval / 4;
     private bool _isFirst;
     private Trouble? _trouble;
     private ITimer? _handshake;
@@ -118,11 +119,11 @@ internal sealed partial class ResumingStream
 
     private void RetrySessionIfDue()
     {
-        _plain = _session.IsPlain ? _plain ?? (Clock.GetTimestamp(), PlainInterval) : null;
+        _plain = _session.IsPlain ? _plain ?? (Clock.GetTimestamp(), _plainInterval) : null;
         if (_plain is not var (since, interval) || Clock.GetElapsedTime(since) < interval)
             return;
         _session.EndPlain();
-        _plain = null;
+        (_plain, _plainInterval) = (null, interval < MaxRetryInterval / 2 ? 2 * interval : MaxRetryInterval);
     }
 
     private async Task RecoverAsync(Exception? error)

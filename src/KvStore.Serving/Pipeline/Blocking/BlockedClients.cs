@@ -184,8 +184,8 @@ public sealed class BlockedClients
 
     private void SetDeadline(BlockedClient client, long timeoutMs)
     {
-        if (timeoutMs > 0 && client.Session.Numbering?.Replay is { } replay)
-            timeoutMs = Math.Max(timeoutMs - replay.WaitedMs, 1);
+        if (timeoutMs > 0 && client.Session.Numbering is { } numbering)
+            timeoutMs = Math.Max(timeoutMs - numbering.WaitedMs, 1);
         // One more, because the clock is in whole milliseconds and the wait must not be short.
         var deadlineMs = timeoutMs is <= 0 or > long.MaxValue / 2 ? long.MaxValue : client.StartedMs + timeoutMs + 1;
         if (!client.IsBlocked)

@@ -91,8 +91,10 @@ internal sealed class ResumeGather(long first, long count, long waitedMs, Target
             // This lives as long as the connection.
             _answers[group] = (answer with { Entries = default }, handle, epoch);
         }
-        context.Session.Numbering =
-            new(context.Session, id, groups.Local) { Groups = groups, Number = first, Replay = replay };
+        context.Session.Numbering = new(context.Session, id, groups.Local)
+        {
+            Groups = groups, Number = first, Replay = replay, WaitedMs = waitedMs,
+        };
         context.Reply.Integer(replay is { IsComplete: true } ? replay.KeptEnd - first : count);
     }
 
@@ -107,7 +109,7 @@ internal sealed class ResumeGather(long first, long count, long waitedMs, Target
             return false;
         if (context.Count == 5 && !context.TryInteger(4, out waitedMs))
             return false;
-        return (first is >= 0 and < long.MaxValue / 2 && count is > 0 and <= MaxCommands && waitedMs >= 0)
+        return (first is >= 0 and < long.MaxValue / 2 && count is >= 0 and <= MaxCommands && waitedMs >= 0)
             || context.Refuse(Errors.NotAnInteger);
     }
 
@@ -129,10 +131,7 @@ internal sealed class ResumeGather(long first, long count, long waitedMs, Target
     {
         var keysHaveStayed = _absent.Count == 0 && _answers.Values.All(known => known.Epoch == _members.Epoch);
         var bound = _answers.Keys.Where(IsBound).ToHashSet(StringComparer.Ordinal);
-        return new(first, count)
-        {
-            IsComplete = IsComplete, Known = keysHaveStayed ? (bound, _members.Epoch) : null, WaitedMs = waitedMs,
-        };
+        return new(first, count) { IsComplete = IsComplete, Known = keysHaveStayed ? (bound, _members.Epoch) : null };
     }
 
     // A group forgets a session that it has not bound, and one without slots may go.
