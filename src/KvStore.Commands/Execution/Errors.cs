@@ -123,8 +123,13 @@ internal static class Errors
     /// <summary>Precedes an error whose own code would make a client repeat commands that have run.</summary>
     public const string UnavailablePrefix = "UNAVAILABLE ";
 
-    public static string AppliedInPart(string error) =>
-        $"TIMEOUT the command was applied in some groups, and another answered: {error}";
+    public static string AppliedInPart(string error) => InPartPrefix + error;
+
+    /// <summary>The error that <see cref="AppliedInPart"/> was given, or any other as it is.</summary>
+    public static string CauseOf(string error) =>
+        error.StartsWith(InPartPrefix, StringComparison.Ordinal) ? error[InPartPrefix.Length..] : error;
+
+    private const string InPartPrefix = "TIMEOUT the command was applied in some groups, and another answered: ";
 
     /// <summary>Ends the connection of a resumable session. Its unanswered commands may have run.</summary>
     public static string Resume(string cause) => $"RESUME {cause}";

@@ -99,6 +99,7 @@ public sealed partial class CommandDispatcher
         if (context.Session.Numbering is not null && NumberedCommands.NeedsBinding(in context)
             && _numbered.TryStopWrite(ref context))
             return;
+        context.Session.Numbering?.ReplyPlace = ReplyPlace.OwnGroup;
         // It may change the levels, or hand the role over.
         if (!spec.HasKeys)
             state = state with { IsAtLeader = false };

@@ -57,6 +57,9 @@ internal sealed class NumberedCommands(Bindings bindings)
             return End(ref context, Errors.Resume(Errors.LeaderLost));
         if (command.Role == TransactionRole.Executes)
             numbering.HasSecretTransaction = !AllQueued(session, static spec => KindOf(spec) != KeptAs.Lost);
+        // Its key may have moved while it waited here.
+        if (numbering.ReplyPlace == ReplyPlace.OwnGroup)
+            numbering.ReplyPlace = ReplyPlace.None;
         if (session.Routes is not { IsOver: false })
             numbering.Groups?.FollowMap(context.Replica.Groups.Map.Epoch);
         // One that has begun has passed the rest already.
@@ -97,9 +100,12 @@ internal sealed class NumberedCommands(Bindings bindings)
         var (session, error) = (context.Session, refusal.Error!);
         if (session.Remote is not null)
             return false;
-        if (Errors.IsOfUnknownOutcome(error))
+        var cause = Errors.CauseOf(error);
+        if (Errors.IsOfUnknownOutcome(cause))
             return End(ref context, Errors.Resume(error));
-        return (refusal.IsNodeClosed || MayFindLeader(error, session.Numbering!)) && EndUnapplied(ref context, error);
+        if (!Verdict.Refuse(cause).IsNodeClosed && !MayFindLeader(cause, session.Numbering!))
+            return false;
+        return cause == error ? EndUnapplied(ref context, error) : End(ref context, Errors.Resume(error));
     }
 
     /// <summary>Journals the reply of the batch's current command.</summary>
@@ -140,10 +146,11 @@ internal sealed class NumberedCommands(Bindings bindings)
             case KeptAs.Reply or KeptAs.Lost when KindOf(spec) != KeptAs.Nothing:
             case null or KeptAs.Part when MayHaveRun(spec, replay, batch, in context):
                 return Answer(spec, [], ref context);
-            case KeptAs.Part when spec is { Writes: true, Reach: Reach.EachKey or Reach.Database }
-                && spec.Accepts(context.Count):
+            case KeptAs.Part:
                 context.Spec = spec;
-                context.Suspend(new GatherStart(KeptParts.GatherOf(replay.PartsOf(number), in context)));
+                if (KeptParts.GatherOf(replay.PartsOf(number), in context) is not { } gather)
+                    return Answer(spec, [], ref context);
+                context.Suspend(new GatherStart(gather));
                 return true;
             default:
                 return false;
@@ -194,7 +201,7 @@ internal sealed class NumberedCommands(Bindings bindings)
         var reply = batch.Output.Written[^batch.Reply.WrittenBytes..];
         var isSecret = spec.Role == TransactionRole.Executes && numbering.HasSecretTransaction;
         var kind = isSecret ? KeptAs.Lost : KindOf(spec);
-        if (spec.Has(CommandTraits.Publishes) && numbering.ReplyPlace == ReplyPlace.OwnGroup)
+        if (numbering.ReplyPlace == ReplyPlace.OwnGroup && (batch.Reply.HasError || spec.Has(CommandTraits.Publishes)))
             numbering.ReplyPlace = ReplyPlace.None;
         if (kind == KeptAs.Lost)
         {

@@ -50,7 +50,8 @@ internal sealed partial class Authorization(
         if (spec.Has(CommandTraits.Resumes) && state.Closed is null && !context.Server.Loading
             && context.Bindings.Obstacle(context.Session) is { } obstacle)
             return Verdict.Refuse(Errors.NotResumable(obstacle));
-        if (checks.Has(Checks.Node) && RefusalByNode(spec, route.IsInGroup, in state) is { } refusal)
+        var needsOwnNode = route.IsInGroup || spec.Has(CommandTraits.Resumes);
+        if (checks.Has(Checks.Node) && RefusalByNode(spec, needsOwnNode, in state) is { } refusal)
             return Verdict.Refuse(refusal);
         if (checks.Has(Checks.Replicas) && route.RunsHere && LacksReplicas(spec, context.Session))
             return Verdict.Refuse(ReplicaMinimum.Refusal, spec.Role);

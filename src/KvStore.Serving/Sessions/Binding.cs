@@ -106,7 +106,9 @@ internal sealed class Binding(UInt128 session, byte[] members, KeptSession? kept
         if (_written is not ( > 0 and var bytes, var end))
             return;
         (_written, _serial) = (default, _serial + 1);
-        Write(Math.Max(_end, end), Journal.Entries[..bytes]);
+        // The next binding has the serials. Only expiry writes under this one, or a removal that is known as lost.
+        if (!IsOver)
+            Write(Math.Max(_end, end), Journal.Entries[..bytes]);
         Journal.DropFirst(bytes);
     }
 

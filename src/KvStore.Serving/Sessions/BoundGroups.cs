@@ -3,14 +3,14 @@ namespace KvStore.Serving.Sessions;
 /// <summary>Which leader's journal has a command's reply, as far as its client's node knows.</summary>
 internal enum ReplyPlace : byte
 {
-    /// <summary>It has run on this node, so it belongs in that of this group.</summary>
+    /// <summary>None has it, and it may concern any group.</summary>
+    None,
+
+    /// <summary>It has run on this node's keys, so it belongs in that of this group.</summary>
     OwnGroup,
 
     /// <summary>The leader that has run it has it.</summary>
     Leader,
-
-    /// <summary>None has it, and it concerns several groups.</summary>
-    None,
 }
 
 /// <summary>

@@ -68,6 +68,58 @@ public sealed class ResumedGroupsTests : IDisposable
     }
 
     [Fact]
+    public void A_flush_does_not_run_again_after_slots_have_moved()
+    {
+        Send(Begin("g1-2"), "FLUSHALL");
+        Send(_nodes.Connect("g1-1"), "MSET A later B later");
+        _nodes.Rebalance(drained: "g2");
+
+        Send(Resume("g1-3", "0 1", ":1"), "FLUSHALL", "EXISTS A B").ShouldBe("+OK :2");
+    }
+
+    [Fact]
+    public void The_parts_of_one_command_do_not_answer_another()
+    {
+        Send(Begin("g1-2"), "MSET A 1 B 1");
+
+        Send(Resume("g1-3", "0 1", ":1"), "DEL A B").ShouldBe(ReplyLost);
+    }
+
+    [Fact]
+    public void A_pop_that_has_timed_out_does_not_take_a_later_push_of_its_session()
+    {
+        Send(Begin("g1-2"), "BLPOP B 1", "RPUSH B x").ShouldBe("*-1 :1");
+
+        Send(Resume("g1-3", "0 2", ":2"), "BLPOP B 1", "RPUSH B x").ShouldBe("*-1 :1");
+    }
+
+    [Fact]
+    public void A_group_that_refuses_writes_fails_only_its_own_parts()
+    {
+        var earlier = Begin("g1-2");
+        _nodes.Connect("g2-1").Resp("CONFIG SET min-replicas-to-write 3").ShouldBe("+OK");
+
+        Send(earlier, "MSET A 1 B 1").ShouldStartWith("-TIMEOUT the command was applied in some groups");
+
+        var later = _nodes.Connect("g1-3");
+        later.Resp("KVRESUME other").ShouldBe(":0");
+        Send(later, "INCR A", "INCR B").ShouldStartWith(":2 -NOREPLICAS");
+    }
+
+    [Fact]
+    public void A_wait_covers_a_write_that_was_answered_from_its_receipt()
+    {
+        _nodes.Net.Crash(_nodes["g2-3"].Replica);
+        Send(Begin("g1-2"), "INCR B");
+
+        Send(Resume("g1-3", "0 2", ":1"), "INCR B", "WAIT 2 500").ShouldBe(":1 :1");
+    }
+
+    [Fact]
+    public void A_session_that_has_not_used_a_group_does_not_ask_it_for_a_token() =>
+        Send(Begin("g1-2"), "INCR A", "SESSION").ShouldNotContain("g2");
+
+    [Fact]
     public void A_write_does_not_run_again_after_its_key_has_moved()
     {
         Send(Begin("g1-2"), "INCR B");

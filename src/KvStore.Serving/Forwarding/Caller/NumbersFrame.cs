@@ -1,4 +1,4 @@
-using KvStore.Core.Replication;
+using KvStore.Commands.Execution;
 using KvStore.Serving.Forwarding.Caller.Splitting;
 using KvStore.Serving.Forwarding.Links;
 
@@ -10,7 +10,8 @@ namespace KvStore.Serving.Forwarding.Caller;
 /// </summary>
 internal static class NumbersFrame
 {
-    public static void Write(SessionHandle handle, Gather? gather, Replica replica, LinkTransport transport)
+    public static void Write(
+        SessionHandle handle, Gather? gather, LinkTransport transport, ref readonly CommandContext context)
     {
         if (handle.Client.Session.Numbering is not { Groups: { } groups } numbering || gather is { IsResumable: false })
             return;
@@ -27,7 +28,7 @@ internal static class NumbersFrame
         to.Int32(places.Count);
         foreach (var place in places)
             to.Int32(place);
-        to.Block(gather is null ? [] : KeptParts.LabelOf(handle, replica.Groups.Map.Epoch));
+        to.Block(gather is null ? [] : KeptParts.LabelOf(handle, in context));
         if (groups.UnsentTo(handle.Link.Group) is { } unsent)
             to.Rest(unsent.Entries);
         transport.EndFrame(handle.Link.Link);

@@ -1,5 +1,6 @@
 using KvStore.Core.Binary;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Forwarding.Caller.Splitting;
 using KvStore.Serving.Forwarding.Links;
 
 namespace KvStore.Serving.Forwarding.Caller;
@@ -91,7 +92,8 @@ internal sealed partial class OutgoingLink
             Finish(handle, RunOutcome.InDoubt);
             return;
         }
-        if (handle is { Unrepeatable: > 0, Replies.Count: > 0, Client.Gather: not { IsOfConnection: true } })
+        handle.IsUnused = handle.Client.Gather is ResumeGather && !ResumeGather.NamesWrites(handle);
+        if (handle is { Unrepeatable: > 0, Replies.Count: > 0, IsUnused: false })
             NoteWrite(handle, reached);
         if (reached is null && NeedsLeadersMutations(handle))
             outcome = handle.Unrepeatable > 0 ? RunOutcome.Lost : otherwise;

@@ -105,8 +105,8 @@ internal sealed class ReplyRelay(
         // Only this node knows whether the command is part of a pipeline.
         if (IsSlotMoving(reply))
             return Verdict.Refuse(Errors.SlotMoving, spec.Role);
-        session.Numbering?.ReplyPlace =
-            answer.IsJournaled && !client.KeysMayHaveMoved ? ReplyPlace.Leader : ReplyPlace.None;
+        if (answer.IsJournaled && !client.KeysMayHaveMoved)
+            session.Numbering?.ReplyPlace = ReplyPlace.Leader;
         if (spec.Role == TransactionRole.Executes)
             RelayTransaction(answer, ref context);
         else if (spec.Has(CommandFlags.Watches))

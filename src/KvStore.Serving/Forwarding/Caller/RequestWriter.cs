@@ -47,7 +47,7 @@ internal sealed partial class RequestWriter(
         WriteTracking(handle, isLate: true);
         handle.UsesWatch = context.Spec.Has(CommandFlags.Watches) || context.Spec.Role == TransactionRole.Executes;
         WriteWatch(handle);
-        NumbersFrame.Write(handle, gather, replica, transport);
+        NumbersFrame.Write(handle, gather, transport, in context);
 
         var doubt = (session.Continuation as BlockedClient)?.Doubt;
         var flags = FlagsOf(handle, in context)

@@ -81,6 +81,9 @@ internal sealed partial class SessionHandle(ClientRoutes client, Target target)
     /// <summary>True if the callee keeps the replies to its request, for a client that may resume.</summary>
     public bool IsNumbered { get; set; }
 
+    /// <summary>True if it has only bound a resumable session, so WAIT and SESSION skip its group.</summary>
+    public bool IsUnused { get; set; }
+
     /// <summary>The ticks that its request has been in flight.</summary>
     public int Ticks { get; set; }
 

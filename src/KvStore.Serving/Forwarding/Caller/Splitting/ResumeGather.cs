@@ -17,7 +17,7 @@ namespace KvStore.Serving.Forwarding.Caller.Splitting;
 /// <item>If all members know it, it begins in the other groups.</item>
 /// <item>The earlier members learn of the new ones.</item>
 /// </list>
-/// Another group that has no leader is left out, so that the keys of the rest stay in use.
+/// Another group that has no leader or refuses writes is left out, so that the other keys stay in use.
 /// </summary>
 internal sealed class ResumeGather(long first, long count, long waitedMs, Targets targets) : Gather
 {
@@ -44,6 +44,10 @@ internal sealed class ResumeGather(long first, long count, long waitedMs, Target
             ? new(first, count, waitedMs, targets)
             : null;
 
+    /// <summary>Whether a group's answer says that the session has written there.</summary>
+    public static bool NamesWrites(SessionHandle handle) =>
+        handle.Replies is [{ Span: [(byte)'$', ..] } reply] && AnswerIn(reply).End > 0;
+
     /// <inheritdoc/>
     public override List<Part> Split(SlotMap map, ref readonly CommandContext context)
     {
@@ -68,7 +72,7 @@ internal sealed class ResumeGather(long first, long count, long waitedMs, Target
     /// <inheritdoc/>
     public override void Take(SessionHandle handle, ReadOnlyMemory<byte> reply)
     {
-        var answer = GroupAnswer.Read(RespValues.BytesOf(reply).ToArray());
+        var answer = AnswerIn(reply);
         _answers[handle.Link.Group] = (answer, handle, handle.Epoch);
         _members = _members.With(answer.Members);
     }
@@ -112,6 +116,9 @@ internal sealed class ResumeGather(long first, long count, long waitedMs, Target
         return (first is >= 0 and < long.MaxValue / 2 && count is >= 0 and <= MaxCommands && waitedMs >= 0)
             || context.Refuse(Errors.NotAnInteger);
     }
+
+    private static GroupAnswer AnswerIn(ReadOnlyMemory<byte> reply) =>
+        GroupAnswer.Read(RespValues.ElementsOf(reply)[..^2]);
 
     private static IEnumerable<string> OwnersOf(SlotMap map, Replica replica) => map.Groups
         .Where(static group => !group.Owned.IsEmpty).Select(static group => group.Name)

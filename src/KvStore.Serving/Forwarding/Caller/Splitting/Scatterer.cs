@@ -4,7 +4,6 @@ using KvStore.Core.Replication.Sharding;
 using KvStore.Protocol.Resp;
 using KvStore.Serving.Forwarding.Links;
 using KvStore.Serving.Pipeline;
-using KvStore.Serving.Sessions;
 using KvStore.Serving.Views;
 
 namespace KvStore.Serving.Forwarding.Caller.Splitting;
@@ -81,7 +80,7 @@ internal sealed class Scatterer(Groups groups, Targets targets, RequestWriter wr
                     gather.Take(handle, reply);
                     gather.HasRun = true;
                 }
-                else if (Replaces(reply, gather.Error, handle))
+                else if (!TryDoWithout(gather, handle, reply, in context) && Replaces(reply, gather.Error, handle))
                 {
                     gather.Error = reply;
                 }
@@ -93,6 +92,12 @@ internal sealed class Scatterer(Groups groups, Targets targets, RequestWriter wr
         }
         return bounced;
     }
+
+    // Only for a refusal that lasts, such as that of a full disk.
+    private static bool TryDoWithout(
+        Gather gather, SessionHandle handle, ReadOnlyMemory<byte> error, ref readonly CommandContext context) =>
+        !IsUnknown(error) && !error.Span.StartsWith("-TRYAGAIN "u8) && !error.Span.StartsWith("-ERR "u8)
+        && gather.TryDoWithout(handle.Link.Group, in context);
 
     private static bool IsUnknown(ReadOnlyMemory<byte> error) => error.Span.StartsWith("-TIMEOUT"u8);
 
@@ -143,7 +148,6 @@ internal sealed class Scatterer(Groups groups, Targets targets, RequestWriter wr
             if (context.IsSuspended)
                 return Verdict.Wait;
             context.Session.Bounces = default;
-            context.Session.Numbering?.ReplyPlace = gather.IsOfConnection ? default : ReplyPlace.None;
             context.Executor.NoteRelayed(context.Spec, context.Arguments, context.Session, context.Reply);
             return Verdict.Answered;
         }

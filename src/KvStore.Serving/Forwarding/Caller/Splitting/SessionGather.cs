@@ -35,7 +35,8 @@ internal sealed class SessionGather(ClientRoutes client) : Gather
         var own = context.Replica.Groups.Name;
         var tokens = context.Count > 1 ? PartsOf(context[1], map)! : null;
         var groups = tokens?.Keys
-            ?? client.Handles.Select(static handle => handle.Link.Group).Append(own).Distinct(StringComparer.Ordinal);
+            ?? client.Handles.Where(static handle => !handle.IsUnused).Select(static handle => handle.Link.Group)
+                .Append(own).Distinct(StringComparer.Ordinal);
         List<Part> parts = [];
         foreach (var group in groups.Where(g => !_replies.ContainsKey(g)))
         {
