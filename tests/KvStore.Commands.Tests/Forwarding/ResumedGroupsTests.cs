@@ -129,6 +129,16 @@ public sealed class ResumedGroupsTests : IDisposable
     }
 
     [Fact]
+    public void A_session_is_found_although_its_only_group_has_no_slots_left()
+    {
+        _nodes.Rebalance(drained: "g2");
+        Send(Begin("g1-2"), "INCR A");
+        _nodes.Rebalance(drained: "g1");
+
+        Send(Resume("g2-2", "0 2", ":1"), "INCR A", "INCR A").ShouldBe(":1 :2");
+    }
+
+    [Fact]
     public void A_read_does_not_see_a_later_write_that_has_run_in_its_keys_next_group()
     {
         var first = Begin("g2-2");

@@ -92,6 +92,9 @@ internal sealed class FailoverIsQuick(RunView view) : Invariant(view)
     {
         if (View.Plan.Groups == 1)
             return 0;
+        // Such a client may go on at a node of any group.
+        if (View.Plan.Clients.ElementAt(operation.Client).Resumes)
+            return SentWith(operation).Count();
         var groups = View.Cluster.Machines[operation.Machine].Process!.LastReplica?.Groups;
         return SentWith(operation)
             .Count(o => !KeysOf(o).Any()

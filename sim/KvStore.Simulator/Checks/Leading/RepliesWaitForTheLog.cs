@@ -30,7 +30,7 @@ internal sealed class RepliesWaitForTheLog(RunView view) : Invariant(view)
             return;
         var origin = View.Cluster.Running.FirstOrDefault(m => m.Process!.Replica?.Incarnation == written.Origin);
         if (origin?.Process!.Disk is { } log && !_unanswered.TryAdd(number, [(log, log.Answerable)])
-            && View.Plan is { IsCalm: false, Workload.RepeatsPlainWrites: true })
+            && MayRunAgain(first: _unanswered[number][0].Log))
             _unanswered[number].Add((log, log.Answerable));
         if (View.Plan is { HasCopies: false, HasTerms: false })
             return;
@@ -51,6 +51,9 @@ internal sealed class RepliesWaitForTheLog(RunView view) : Invariant(view)
                 Fail($"no sync has completed since this write: {operation}");
         }
     }
+
+    private bool MayRunAgain(StoreDisk first) => View.Plan is { IsCalm: false, Workload.RepeatsPlainWrites: true }
+        || (View.Plan.Workload.Resumes && IsReplaced(first));
 
     private bool IsReplaced(StoreDisk writer) => !View.Cluster.Running.Any(machine => machine.Process!.Disk == writer)
         || View.Recovered.Any(other => other.Process!.Disk != writer && other.Process.Replica!.Leadership.IsLeading);

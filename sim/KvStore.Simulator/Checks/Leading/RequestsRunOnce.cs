@@ -1,5 +1,7 @@
+using KvStore.Core;
 using KvStore.Simulator.Clients;
 using KvStore.Simulator.Clients.Generators;
+using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Ledgers;
 using KvStore.Simulator.Linearizability;
 
@@ -9,13 +11,16 @@ namespace KvStore.Simulator.Checks.Leading;
 /// No forwarded or routed request runs twice, on one node or on two. Clients send each value once, so no value has a
 /// piece twice, and only one mutation may end with it. A command that changes a deadline may write it again.
 /// Under faults, a plain write that only prefers the leader may run again, but never after its client has the reply.
-/// So may any write whose first run is beyond the boundary of a lost leader.
+/// So may any write whose first run is beyond the boundary of a lost leader, or was lost with the only replica.
 /// <see cref="Collections.ElementsAreDeliveredOnce"/> checks pushes.
 /// </summary>
 internal sealed class RequestsRunOnce(RunView view) : Invariant(view)
 {
     // The commands on deadlines that may still run, and their keys.
     private readonly Dictionary<ClientOperation, string> _renewals = [];
+
+    // The last mutation of each ended process that its group's only replica has found in its log.
+    private readonly Dictionary<IncarnationId, long> _recovered = [];
 
     public override string Name => "requests run once";
 
@@ -35,6 +40,18 @@ internal sealed class RequestsRunOnce(RunView view) : Invariant(view)
             _renewals.Remove(operation);
     }
 
+    public override void OnRecovered(Machine machine)
+    {
+        if (View.Plan.GroupSize > 1)
+            return;
+        var replica = machine.Process!.Replica!;
+        foreach (var (origin, mark) in replica.Leadership.Causality.Position())
+        {
+            if (origin != replica.Incarnation && origin != replica.Quorum.Sequencer.Origin)
+                _recovered[origin] = mark.Number;
+        }
+    }
+
     public override void OnMerged(Written written) => Omit(MergedWrites);
 
     public override void OnAccepted(Written written)
@@ -48,7 +65,7 @@ internal sealed class RequestsRunOnce(RunView view) : Invariant(view)
             Fail($"{writer} ran twice: {written}");
         if (View.Values.MutationOf(number) is not { } first || first.Version == written.Version)
             return;
-        if (writer.Reply is null && View.Boundaries.IsBeyond(first))
+        if (writer.Reply is null && (View.Boundaries.IsBeyond(first) || IsLostInCrash(first)))
             View.Values.Replace(number, written);
         else if (_renewals.ContainsValue(Covering.KeyOf(written.Key)))
             Omit("writes that a renewal may have repeated");
@@ -57,6 +74,9 @@ internal sealed class RequestsRunOnce(RunView view) : Invariant(view)
         else
             Fail($"{writer} ran twice: {first} and {written}");
     }
+
+    private bool IsLostInCrash(Written write) =>
+        write.Number > _recovered.GetValueOrDefault(write.Origin, long.MaxValue);
 
     private bool MayRunAgain(ClientOperation writer) =>
         View.Plan is { IsCalm: false, HidesLosses: false, HasTerms: false }

@@ -61,6 +61,7 @@ internal sealed class KeptTransfers(ReplicaContext context, Peers peers, Mutatio
     public void Tick()
     {
         Settle();
+        PassMarks();
         _hasNoPeer = false;
         if (_asked is var (peer, untilMs) && (context.ElapsedMs >= untilMs || !peers.IsLive(peers.Find(peer))))
             (_asked, _answer) = (null, null);
@@ -97,6 +98,16 @@ internal sealed class KeptTransfers(ReplicaContext context, Peers peers, Mutatio
         stream.Kept.Import(answer.Receipts.Span, _drops);
         _imported.Add(answer.Replica);
         _asked = null;
+    }
+
+    // A mark's clock may be far above that of its last mutation. Later receipts must exceed it, or a peer that has
+    // missed that mark takes them for earlier ones.
+    private void PassMarks()
+    {
+        if (stream.Kept.Count == 0)
+            return;
+        foreach (var (_, mark) in stream.Origins.Vector())
+            context.Clock.Observe(mark.IsClosed ? 0 : mark.Clock);
     }
 
     private void Restart(VersionVector missed)

@@ -54,7 +54,11 @@ internal sealed class ResumeGather(long first, long count, long waitedMs, Target
         var wanted = OwnersOf(map, context.Replica).Where(group => !_absent.Contains(group)).ToList();
         if (count == 0 && _answers.Count == 0)
             _members = new(map.Epoch, wanted);
-        var unasked = (count == 0 ? _members.Groups : wanted.Union(_members.Groups, StringComparer.Ordinal))
+        // Its members may have given all their slots away.
+        var known = _members.Groups.Count > 0 || _answers.Count == 0
+            ? _members.Groups
+            : map.Groups.Select(static group => group.Name);
+        var unasked = (count == 0 ? known : wanted.Union(known, StringComparer.Ordinal))
             .Where(group => !_answers.ContainsKey(group) && !_absent.Contains(group)).ToList();
         if (count == 0 || unasked.Count > 0)
             return PartsOf(unasked, mayBegin: count == 0, count == 0 ? _members : SessionMembers.None, in context);
