@@ -1,24 +1,16 @@
 using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Views.Settings;
 
 namespace KvStore.Serving.Pipeline;
 
 /// <summary>Rules for <see cref="CommandSpec.IsSecret"/>.</summary>
 internal static class Secrets
 {
-    private static readonly string[] SecretWords = ["pass", "secret"];
-
-    /// <summary>For CONFIG SET: the value of a setting whose name suggests a secret.</summary>
-    public static bool IsValueOfSetting(RequestArguments arguments, int index)
-    {
-        var isValue = index > 2 && index % 2 == 1;
-        if (!isValue)
-            return false;
-        var name = Encoding.UTF8.GetString(arguments[index - 1]);
-        return name.StartsWith("master", StringComparison.OrdinalIgnoreCase)
-            || Array.Exists(SecretWords, word => name.Contains(word, StringComparison.OrdinalIgnoreCase));
-    }
+    /// <summary>For CONFIG SET: the value of a setting that may be a secret.</summary>
+    public static bool IsValueOfSetting(RequestArguments arguments, int index) =>
+        index > 2 && index % 2 == 1 && RedisDirectives.MayBeSecret(Encoding.UTF8.GetString(arguments[index - 1]));
 
     /// <summary>For HELLO: the two arguments after AUTH. If a client has that name, this hides too much.</summary>
     public static bool FollowsAuth(RequestArguments arguments, int index) =>

@@ -11,6 +11,9 @@ namespace KvStore.Serving.Families.Server;
 /// <summary>CONFIG: the settings as they are now, and those of them that can change while the node runs.</summary>
 internal static class ConfigCommands
 {
+    /// <summary>A client can make up any number of names that are ignored.</summary>
+    private const int MaxLoggedNames = 8;
+
     public static void Get(ref CommandContext context)
     {
         // By name, and how it is shown: one asked for without a pattern comes back as it was spelled.
@@ -54,7 +57,8 @@ internal static class ConfigCommands
         if (changes.Exists(static c => c.Setting.Name == "maxmemory")
             && context.Authorization.ReadState(hasStarted: false) is { Closed: null, WriteRefusal: null })
             context.Keyspace.MakeRoom();
-        ignored.ForEach(context.Server.OnDirectiveIgnored);
+        foreach (var name in ignored.Take(MaxLoggedNames))
+            context.Server.OnDirectiveIgnored(name);
         context.Reply.Ok();
     }
 
@@ -88,6 +92,7 @@ internal static class ConfigCommands
     private static List<(Setting Setting, string Value)>? ReadChanges(ref CommandContext context, List<string> ignored)
     {
         var changes = new List<(Setting Setting, string Value)>();
+        var names = new HashSet<string>(StringComparer.Ordinal);
         for (var i = 2; i < context.Count; i += 2)
         {
             var name = context.Text(i);
@@ -96,7 +101,7 @@ internal static class ConfigCommands
                 context.Reply.Error($"ERR Unknown option or number of arguments for CONFIG SET - '{name}'");
                 return null;
             }
-            if (changes.Exists(c => c.Setting.Name == setting.Name))
+            if (!names.Add(setting.Name))
             {
                 Refuse(ref context, name, "duplicate parameter");
                 return null;

@@ -21,6 +21,9 @@ public static partial class RedisDirectives
     /// <summary>Parts of the names of those that only concern threads, garbage collection or the cluster bus.</summary>
     private static readonly string[] ModuleTuning = ["thread", "worker", "-gc", "libmr", "conn-per-shard", "password"];
 
+    /// <summary>Parts of the names whose values are logins, also of those that are mistyped or yet to come.</summary>
+    private static readonly string[] SecretParts = ["pass", "secret", "token", "master", "primary"];
+
     /// <summary>The rows.</summary>
     public static IReadOnlyCollection<DirectiveRule> All => Rules.Values;
 
@@ -52,6 +55,10 @@ public static partial class RedisDirectives
         ArgumentNullException.ThrowIfNull(name);
         return Find(name) is not null || HasPrefix(name.ToLowerInvariant(), Families);
     }
+
+    /// <summary>Whether the value of a name must stay out of logs.</summary>
+    internal static bool MayBeSecret(string name) => name.EndsWith("auth", StringComparison.OrdinalIgnoreCase)
+        || Array.Exists(SecretParts, part => name.Contains(part, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>What CONFIG SET changes under a name; null if the name is unknown.</summary>
     /// <param name="name">The name.</param>
