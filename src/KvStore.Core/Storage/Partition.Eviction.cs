@@ -52,7 +52,7 @@ internal sealed unsafe partial class Partition
         for (var set = members.First; set.Exists; set = set.Next)
         {
             if (set.Large != null)
-                bytes += set.IsRetired ? 0 : (long)(set.Large->Bytes * ((double)set.Live / set.Count));
+                bytes += set.IsRetired ? 0 : set.Large->FindLiveBytes();
             else
                 bytes -= new EntryPlace { Key = key }.FirstIn(set).Members.TombstoneBytes();
         }

@@ -30,6 +30,26 @@ public sealed class MemoryUsageTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData("XADD k MAXLEN 50 * f VALUE", "PING")]
+    [InlineData("RPUSH k VALUE", "LTRIM k -50 -1")]
+    [InlineData("HSET k f# VALUE", "HDEL k f%")]
+    public void A_busy_collection_reports_at_least_its_values(string add, string remove)
+    {
+        var value = new string('v', 2_000);
+        for (var i = 0; i < 2_000; i++)
+        {
+            foreach (var command in (string[])[add, remove])
+            {
+                _store.Resp(command.Replace("#", $"{i}", StringComparison.Ordinal)
+                    .Replace("%", $"{i - 50}", StringComparison.Ordinal)
+                    .Replace("VALUE", value, StringComparison.Ordinal).Split(' '));
+            }
+        }
+
+        long.Parse(_store.Send("MEMORY USAGE k\n"), provider: null).ShouldBeInRange(100_000, 200_000);
+    }
+
     [Fact]
     public void A_hash_of_three_fields_with_deadlines_takes_less_than_in_Redis()
     {

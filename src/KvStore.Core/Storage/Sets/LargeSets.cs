@@ -56,6 +56,20 @@ internal unsafe struct LargeSet
     public readonly ulong Fingerprint => (ulong)Digest + (ulong)Names.Live;
 
     public readonly long Bytes => sizeof(LargeSet) + Names.Bytes + Scores.Bytes;
+
+    /// <summary>Its bytes without the tombstones, which may be much smaller than its values.</summary>
+    public readonly long FindLiveBytes()
+    {
+        var (bytes, tombstones) = (Bytes, Sums.Tally.Count - Sums.Tally.Live);
+        for (var page = Names.First; page != null && tombstones > 0; page = PageTree.Neighbour(page))
+        {
+            if (page->Live == page->Count)
+                continue;
+            bytes -= page->Live == 0 ? page->Size : page->View.TombstoneBytes();
+            tombstones -= page->Count - page->Live;
+        }
+        return bytes;
+    }
 }
 
 /// <summary>
