@@ -35,6 +35,8 @@ internal static class BloomCommands
             context.Reply.Error("ERR item exists"u8);
             return;
         }
+        if (!Fits(options, in context))
+            return;
         members.Set([kind], kind == BloomMembers.Kind ? BloomHeader.Create(options) : RedisHeader.Create(options));
         context.Reply.Ok();
     }
@@ -133,6 +135,9 @@ internal static class BloomCommands
             context.Reply.Boolean(filter.Contains(context[i]));
     }
 
+    private static bool Fits(BloomOptions options, ref readonly CommandContext context) =>
+        SketchRoom.Admits(new BloomHeader(BloomHeader.Create(options)).FullBytes(), in context);
+
     private static void AddFrom(ref readonly CommandContext context, int first, BloomOptions options, bool isArray)
     {
         Span<byte> scratch = stackalloc byte[FilterMembers.ScratchBytes];
@@ -153,6 +158,8 @@ internal static class BloomCommands
             reply.Error(NotFound);
             return;
         }
+        if (!filter.Exists && !Fits(options, in context))
+            return;
         if (!filter.Exists)
             filter.Create(options);
         var (mark, at) = (isArray ? reply.BeginDeferred() : 0, first);

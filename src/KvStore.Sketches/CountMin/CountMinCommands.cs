@@ -129,6 +129,8 @@ internal static class CountMinCommands
                 : "CMS: Insufficient memory to create the key");
             return;
         }
+        if (!SketchRoom.Admits(grid.Cells * sizeof(uint), in context))
+            return;
         MembersAt(in context, 1).Create(new CountMinHeader(grid, Count: 0));
         context.Reply.Ok();
     }

@@ -29,6 +29,8 @@ internal static class CuckooCommands
             context.Reply.Error(KeyExists);
             return;
         }
+        if (!SketchRoom.Admits(options.Header.FullBytes, in context))
+            return;
         filter.Header = options.Header;
         filter.Save();
         context.Reply.Ok();
@@ -133,7 +135,7 @@ internal static class CuckooCommands
     private static void AddOne(ref readonly CommandContext context, bool ifAbsent)
     {
         var filter = Open(in context);
-        if (Prepare(ref filter, new(context.Defaults), context.Defaults.CuckooMaxLayers) is { } error)
+        if (Prepare(ref filter, new(context.Defaults), in context) is { } error)
         {
             context.Reply.Error(error);
         }
@@ -153,7 +155,7 @@ internal static class CuckooCommands
         var (options, reply) = (new CuckooOptions(context.Defaults), context.Reply);
         var error = options.ReadInsert(in context, out var first);
         var filter = error is null ? Open(in context) : default;
-        if ((error ?? Prepare(ref filter, options, context.Defaults.CuckooMaxLayers)) is { } refusal)
+        if ((error ?? Prepare(ref filter, options, in context)) is { } refusal)
         {
             reply.Error(refusal);
             return;
@@ -171,14 +173,15 @@ internal static class CuckooCommands
     }
 
     // Creates a missing filter. Returns why the filter takes no items, or null.
-    private static string? Prepare(ref CuckooBlocks filter, CuckooOptions options, long maxLayers)
+    private static string? Prepare(
+        ref CuckooBlocks filter, CuckooOptions options, scoped ref readonly CommandContext context)
     {
         if (filter.Header.Exists)
-            return filter.Header.Layers < maxLayers ? null : "Maximum expansions reached";
+            return filter.Header.Layers < context.Defaults.CuckooMaxLayers ? null : "Maximum expansions reached";
         if (options.MustExist)
             return NotFound;
         filter.Header = options.Header;
-        return null;
+        return SketchRoom.RefusalOf(options.Header.FullBytes, in context);
     }
 
     private static Insertion AddItem(ref CuckooBlocks filter, scoped ReadOnlySpan<byte> item, bool ifAbsent)

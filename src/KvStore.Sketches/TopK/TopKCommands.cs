@@ -21,6 +21,8 @@ internal static class TopKCommands
             context.Reply.Error(error);
             return;
         }
+        if (!SketchRoom.Admits(header.Grid.Cells * sizeof(long), in context))
+            return;
         Members(in context).Create(header);
         context.Reply.Ok();
     }
