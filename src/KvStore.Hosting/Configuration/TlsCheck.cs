@@ -50,6 +50,10 @@ internal static class TlsCheck
             Use(chosen, $"{Client}.path", CheckClientCertificate);
         if (Text(chosen, Roots) is not null)
             Use(chosen, Roots, CheckRoots);
+        else if (isMutual && honours(Roots) && !chosen.GetBoolean($"{Section}.suppress-validation", false))
+            throw new HoconException(
+                chosen.Find(EnableSsl)!.Position,
+                $"any publicly issued certificate would pass for a node's: set {Roots} to your authority's certificate");
     }
 
     private static void ThrowIfPassedOver(HoconObject section, string path, Func<string, bool> honours, string engine)

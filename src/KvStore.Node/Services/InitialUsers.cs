@@ -22,7 +22,6 @@ internal sealed class InitialUsers
 
     // Why the file is unusable. That stops only a node that would found a database without it.
     private readonly string? _problem;
-    private readonly bool _isMissing;
     private bool _wasServing;
     private bool _isPending;
     private bool _owesWarning;
@@ -38,17 +37,14 @@ internal sealed class InitialUsers
             _problem = store.SetInitialUsers(_users);
             _source.Prepare();
         }
-        catch (IOException error) when (error is FileNotFoundException or DirectoryNotFoundException)
-        {
-            _isMissing = true;
-            log.UsersNotLoaded(file.Name, "it does not exist; ACL SAVE creates it");
-        }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or FormatException)
         {
-            (_problem, _users) = (error.Message, [(User.Default, $"{UserRules.None}")]);
+            var isMissing = error is FileNotFoundException or DirectoryNotFoundException;
+            _problem = isMissing ? "it does not exist; an empty file will do" : error.Message;
+            _users = [(User.Default, $"{UserRules.None}")];
         }
         Check = new(file, _source, accounts, store);
-        _isPending = _owesWarning = !_isMissing && _problem is null;
+        _isPending = _owesWarning = _problem is null;
         accounts.Presume(_users);
         if (_problem is not null)
         {

@@ -94,6 +94,7 @@ public sealed class DirectiveTableTests : IDisposable
                 "akka.remote.dot-netty.tcp.enable-ssl=on",
                 $"{Ssl}.certificate.path={files.Pfx}",
                 $"{Ssl}.certificate.password=secret",
+                $"{Ssl}.trusted-certificates-path={files.Pem}",
             ],
         };
 

@@ -72,6 +72,18 @@ public sealed class TlsCheckTests : IDisposable
     }
 
     [Fact]
+    public void Mutual_authentication_needs_an_authority()
+    {
+        var tls = "akka.remote.dot-netty.tcp.enable-ssl = true\n"
+            + $"{Ssl}.certificate {{ path = \"{_files.Pfx}\", password = secret }}";
+
+        Should.Throw<HoconException>(() => Check(tls, TransportFeatures.Own.HonoursTls)).Message
+            .ShouldContain($"set {Ssl}.trusted-certificates-path");
+
+        Check($"{tls}\n{Ssl}.trusted-certificates-path = \"{_files.Pem}\"", TransportFeatures.Own.HonoursTls);
+    }
+
+    [Fact]
     public void Encryption_alone_is_what_either_engine_has() =>
         Check(
             $"akka.remote.dot-netty.tcp {{ enable-ssl = true, ssl {{ require-mutual-authentication = false, suppress-validation = true, certificate {{ path = \"{_files.Pfx}\", password = secret }} }} }}",

@@ -58,8 +58,8 @@ public sealed class InitialUsersTests : IDisposable
     [Fact]
     public async Task A_joining_node_is_closed_until_it_has_the_users_of_the_database()
     {
+        await File.WriteAllTextAsync(AclFile, "");
         await using var first = await StartAsync();
-        await Eventually.Holds(() => _log.Has("was not loaded: it does not exist"));
         await File.WriteAllTextAsync(AclFile, "user default off\nuser eve on nopass +@all");
         await using var joining = await KvNode.StartAsync(new()
         {
@@ -79,6 +79,10 @@ public sealed class InitialUsersTests : IDisposable
         foreach (var node in (KvNode[])[first, joining])
             (await SendAsync(node, "SET x 1", "AUTH eve x")).ShouldBe("+OK -WRONGPASS");
     }
+
+    [Fact]
+    public async Task A_missing_file_does_not_leave_a_new_database_open() =>
+        (await Should.ThrowAsync<KvNodeException>(StartAsync)).Message.ShouldContain("users.acl': it does not exist");
 
     [Fact]
     public async Task An_invalid_file_stops_only_a_new_database()
