@@ -66,6 +66,9 @@ public sealed class BackupRun(BackupCluster cluster, long createdAtMs) : IEntryV
     /// <summary>Whether to add the settings that CONFIG SET has changed for the whole cluster.</summary>
     public bool IncludesSettings { get; init; }
 
+    /// <summary>Is told if the users or settings may not be listed. Without it, the backup then fails.</summary>
+    public Action<string, Reply>? OnOmitted { get; init; }
+
     /// <summary>Whether to fail rather than make a backup that is not exact, or lacks the libraries.</summary>
     public bool MustBeExact { get; init; }
 
@@ -99,8 +102,8 @@ public sealed class BackupRun(BackupCluster cluster, long createdAtMs) : IEntryV
     public async Task ReadAsync(string? folder)
     {
         // First, so that a missing permission shows at once.
-        var users = IncludesUsers ? (await cluster.AskAsync(null, "ACL", "LIST")).Items : [];
-        var settings = IncludesSettings ? (await cluster.AskAsync(null, "KVDATA", "SETTINGS")).Items : [];
+        var users = IncludesUsers ? await ListAsync("users", "ACL", "LIST") : [];
+        var settings = IncludesSettings ? await ListAsync("settings", "KVDATA", "SETTINGS") : [];
         if (folder is null)
             await cluster.RetryAsync(CheckSourcesAsync);
         else
@@ -208,6 +211,21 @@ public sealed class BackupRun(BackupCluster cluster, long createdAtMs) : IEntryV
 
     private async Task CheckSourcesAsync() => await _sources.RunAsync(
         (await cluster.ListPartsAsync()).Select(static part => part.Group).Distinct(StringComparer.Ordinal));
+
+    private async Task<IReadOnlyList<Reply>> ListAsync(string what, string command, string subcommand)
+    {
+        if (OnOmitted is null)
+            return (await cluster.AskAsync(null, command, subcommand)).Items;
+        var list = await cluster.SendAsync(null, command, subcommand);
+        if (!list.IsError)
+            return list.Items;
+        // Any other refusal passes, and the backup should be repeated.
+        var text = list.ToString();
+        var isDenied = text.StartsWith("NOPERM", StringComparison.Ordinal)
+            || text.StartsWith("ERR unknown", StringComparison.Ordinal);
+        OnOmitted(what, isDenied ? list : throw new BackupRefusedException(list));
+        return [];
+    }
 
     private void AddConfiguration(IReadOnlyList<Reply> users, IReadOnlyList<Reply> settings)
     {

@@ -48,7 +48,7 @@ public sealed class BackupScheduleTests : IDisposable
         using var file = new BackupReader(files[1]);
         RestorePlan.Verify(file, hasPlainKeys: null, static _ => { }).Keys.ShouldBe(1);
         file.Settings.ShouldHaveSingleItem().ShouldBe("maxmemory-policy allkeys-lru"u8.ToArray());
-        file.Users.ShouldBeEmpty();
+        file.Users.ShouldHaveSingleItem();
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Globalization;
+using KvStore.Cli.Errors;
 using KvStore.Migration.Errors;
 
 namespace KvStore.Cli.Arguments;
@@ -9,18 +10,22 @@ namespace KvStore.Cli.Arguments;
 /// <param name="Flags">The verb's own flags that were given.</param>
 internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, IReadOnlySet<string> Flags)
 {
+    /// <summary>Accepts a job that is done only in part.</summary>
+    public const string AllowPartial = "--allow-partial";
+
     /// <summary>The verbs.</summary>
     public static readonly IReadOnlyDictionary<string, VerbSyntax> Verbs =
         new Dictionary<string, VerbSyntax>(StringComparer.Ordinal)
     {
         ["doctor"] = new(0, 0, ""),
-        ["verify"] = new(0, int.MaxValue, "[ENDPOINT ...]"),
+        ["verify"] = new(0, int.MaxValue, "[ENDPOINT ...]", [AllowPartial]),
         ["repair"] = new(0, 0, ""),
-        ["backup"] = new(1, 1, "DIR", ["--check"], ["--exact"], ["--users"], ["--settings"]),
+        ["backup"] = new(
+            1, 1, "DIR", ["--check"], ["--exact"], ["--users"], ["--settings"], ["--data-only"], [AllowPartial]),
         ["restore"] = new(
             0, int.MaxValue, "DIR|FILE.kvb", ["--replace", "--merge", "--newer", "--missing"],
             ["--plain-keys", "--encoded-keys"], ["--users"], ["--settings"], ["--without-pins"], ["--dry-run"],
-            ["--force"], ["--overwrite"])
+            ["--force"], ["--overwrite"], ["--data-only"], [AllowPartial])
         {
             Options = ["--until", "--match", "--db", "--output"],
         },
@@ -33,6 +38,7 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
             ["--follow", "--finish"],
             ["--force"],
             ["--replace"],
+            [AllowPartial],
             ["--as-strings"],
             ["--header", "--no-header"],
             ["--trim", "--no-trim"],
@@ -94,6 +100,10 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
             ? (parts[0], value)
             : throw new UsageException($"{parts[0]} takes a value");
     }
+
+    /// <summary>Success means that the job is done, unless the operator accepts less.</summary>
+    public int ExitCodeOf(bool isComplete) =>
+        isComplete || Flags.Contains(AllowPartial) ? ExitCode.Ok : ExitCode.ErrorReply;
 
     /// <summary>The value of an option that is a whole number; null if it was not given.</summary>
     /// <exception cref="UsageException">It is no such number.</exception>

@@ -50,7 +50,10 @@ internal static class HelpText
           repair                           run anti-entropy with all peers now, and show its progress
           backup DIR                       write each group's keys as of one moment to DIR/kvstore-backup.kvb
                                            here and in restore, DIR may be s3://BUCKET/PREFIX
-            --users, --settings            add the users, or the cluster's settings from CONFIG SET
+            --data-only                    leave out the users, and the cluster's settings from CONFIG SET
+            --users, --settings            fail instead of warning if those cannot be read
+            --allow-partial                exit with 0 if it may be stale. So does restore if it has skipped keys,
+                                           verify without an absent node, and import --finish without a comparison
             --exact                        fail instead of warning if the backup cannot be of one moment
           backup --check DIR|FILE.kvb      verify a backup, without a node
           restore DIR|FILE.kvb [MODE]      check a backup, then write its keys. A non-empty database needs a MODE:
@@ -60,7 +63,8 @@ internal static class HelpText
             --missing                      write only the keys that are absent
             --overwrite                    with --replace or --merge, in both forms: also overwrite the keys that
                                            clients write during the restore, which are otherwise kept
-            --users, --settings            also restore the backup's users, or its settings
+            --users, --settings            restore all its users or settings; an empty database gets those that it lacks
+            --data-only                    restore neither
             --without-pins                 leave out the backup's pins
             --plain-keys, --encoded-keys   the key format of an old backup; use only if restore asks for it
           history [FOLDER ...]             list the times that can be restored, and the command that undoes each flush

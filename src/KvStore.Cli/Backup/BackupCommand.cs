@@ -3,6 +3,7 @@ using KvStore.Backup.Storage;
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Printing;
+using KvStore.Client;
 using KvStore.Core.Backup;
 using KvStore.Migration.Connections;
 using KvStore.Migration.Errors;
@@ -13,6 +14,7 @@ namespace KvStore.Cli.Backup;
 internal sealed class BackupCommand(CommandLine line, Terminal terminal)
 {
     private readonly DataArguments _data = line.Data!;
+    private bool _isStale;
 
     /// <summary>Returns the exit code.</summary>
     public async Task<int> RunAsync()
@@ -23,7 +25,7 @@ internal sealed class BackupCommand(CommandLine line, Terminal terminal)
             var summary = _data.Flags.Contains("--check") ? await CheckAsync(progress) : await WriteAsync(progress);
             progress.Clear();
             terminal.WriteLine(summary);
-            return ExitCode.Ok;
+            return _data.ExitCodeOf(isComplete: !_isStale);
         }
         catch (BackupRefusedException error)
         {
@@ -41,8 +43,9 @@ internal sealed class BackupCommand(CommandLine line, Terminal terminal)
         using var cluster = new DialedCluster(line, terminal, connection);
         using var run = new BackupRun(cluster, await NodeClock.AskAsync(connection))
         {
-            IncludesUsers = _data.Flags.Contains("--users"),
-            IncludesSettings = _data.Flags.Contains("--settings"),
+            IncludesUsers = !_data.Flags.Contains("--data-only") || _data.Flags.Contains("--users"),
+            IncludesSettings = !_data.Flags.Contains("--data-only") || _data.Flags.Contains("--settings"),
+            OnOmitted = OnOmitted,
             MustBeExact = _data.Flags.Contains("--exact"),
             Report = progress.Show,
         };
@@ -53,13 +56,21 @@ internal sealed class BackupCommand(CommandLine line, Terminal terminal)
             terminal.WriteError($"kv: warning: the backup has no function libraries: {refusal}");
         if (run.Inexactness is { } reason)
             terminal.WriteError($"kv: warning: the backup is not exact, and may have half a transaction: {reason}");
-        if (run.Staleness is { } doubt)
-            terminal.WriteError($"kv: warning: the backup may be stale, and lack acknowledged writes: {doubt}");
+        _isStale = run.Staleness is not null;
+        if (_isStale)
+            terminal.WriteError($"kv: the backup may be stale, and lack acknowledged writes: {run.Staleness}");
         var stale = run.Staleness is null ? "" : ",\"stale\":true";
         var exact = run.Inexactness is null ? "" : ",\"exact\":false";
         return line.Json
             ? $$"""{"keys":{{run.Keys}},"bytes":{{run.Length}}{{exact}}{{stale}}}"""
             : $"{run.Keys} {(run.Keys == 1 ? "key" : "keys")}, {run.Length} bytes: {path}";
+    }
+
+    private void OnOmitted(string what, Reply refusal)
+    {
+        if (_data.Flags.Contains($"--{what}"))
+            throw new RefusedException(refusal);
+        terminal.WriteError($"kv: warning: the backup has no {what}: {refusal}");
     }
 
     private async Task<string> CheckAsync(Progress progress)

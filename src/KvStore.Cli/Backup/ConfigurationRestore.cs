@@ -7,26 +7,28 @@ using KvStore.Migration.Errors;
 
 namespace KvStore.Cli.Backup;
 
-/// <summary>Restores the settings and users of a verified backup, if the command line asks for them.</summary>
+/// <summary>
+/// Restores the settings and users of a verified backup. Unless the command line asks for all, an empty cluster gets
+/// those that it lacks, and any other none.
+/// </summary>
 internal sealed class ConfigurationRestore(CommandLine line, Terminal terminal, BackupReader file)
 {
-    private readonly bool _restoresUsers = line.Data!.Flags.Contains("--users");
-    private readonly bool _restoresSettings = line.Data.Flags.Contains("--settings");
-
     /// <summary>Refuses a backup without the users that are asked for. Every cluster has at least one.</summary>
     public void Check()
     {
-        if (_restoresUsers && file.Users.Count == 0)
+        if (line.Data!.Flags.Contains("--users") && file.Users.Count == 0)
             throw new FailedException($"nothing was changed: {file.FileName} has no users; leave out --users");
     }
 
     /// <summary>Returns false if the node refused any.</summary>
-    public async Task<bool> RunAsync(NodeConnection connection)
+    public async Task<bool> RunAsync(NodeConnection connection, bool wasEmpty)
     {
         var isComplete = true;
-        foreach (var words in Chosen(file.Settings, _restoresSettings, "settings").Select(static s => s.Split(' ', 2)))
+        var settings = await ChooseAsync(connection, file.Settings, "settings", ["KVDATA", "SETTINGS"], wasEmpty);
+        foreach (var words in settings.Select(static setting => setting.Split(' ', 2)))
             isComplete &= await SendAsync(connection, $"setting {words[0]}", ["CONFIG", "SET", .. words]);
-        var users = Chosen(file.Users, _restoresUsers, "users").ConvertAll(static user => user.Split(' '));
+        var users = (await ChooseAsync(connection, file.Users, "users", ["ACL", "LIST"], wasEmpty))
+            .ConvertAll(static user => user.Split(' '));
         if (users.Count == 0)
             return isComplete;
         if (users.Exists(IsDefault) && await FindReasonToKeepDefaultAsync(connection) is { } reason)
@@ -38,6 +40,8 @@ internal sealed class ConfigurationRestore(CommandLine line, Terminal terminal, 
         var own = Encoding.Latin1.GetString((await connection.SendAsync("ACL", "WHOAMI")).Bytes.Span);
         foreach (var words in users.OrderBy(words => words[0] == own))
         {
+            if (words[0] == own && !IsOpen(words))
+                terminal.WriteError($"kv: warning: user {own} now has the backup's password and permissions");
             isComplete &=
                 await SendAsync(connection, $"user {words[0]}", ["ACL", "SETUSER", words[0], "reset", .. words[1..]]);
         }
@@ -45,6 +49,10 @@ internal sealed class ConfigurationRestore(CommandLine line, Terminal terminal, 
     }
 
     private static bool IsDefault(string[] user) => user[0] == "default";
+
+    private static bool IsOpen(string[] user) => user.Contains("on") && user.Contains("nopass");
+
+    private static string TextOf(ReadOnlySpan<byte> bytes) => Encoding.Latin1.GetString(bytes);
 
     // The backup's default user would replace the password that this cluster was set up with.
     private static async Task<string?> FindReasonToKeepDefaultAsync(NodeConnection connection)
@@ -57,11 +65,28 @@ internal sealed class ConfigurationRestore(CommandLine line, Terminal terminal, 
             : null;
     }
 
-    private List<string> Chosen(IReadOnlyList<byte[]> lines, bool isAsked, string what)
+    private async Task<List<string>> ChooseAsync(
+        NodeConnection connection, IReadOnlyList<byte[]> stored, string what, string[] listing, bool wasEmpty)
     {
-        if (!isAsked && lines.Count > 0)
-            terminal.WriteError($"kv: warning: the backup's {what} are restored only with --{what}");
-        return isAsked ? [.. lines.Select(static bytes => Encoding.Latin1.GetString(bytes))] : [];
+        List<string> lines = [.. stored.Select(static bytes => TextOf(bytes))];
+        if (lines.Count == 0 || line.Data!.Flags.Contains($"--{what}"))
+            return lines;
+        if (line.Data.Flags.Contains("--data-only"))
+            return [];
+        var list = await connection.SendAsync([.. listing.Select(Encoding.Latin1.GetBytes)]);
+        var skipped = listing[0] == "ACL" ? "user ".Length : 0;
+        List<string> present = list.IsError ? [] : [.. list.Items.Select(item => TextOf(item.Bytes.Span[skipped..]))];
+        lines.RemoveAll(present.Contains);
+        // A default user without a password is that of a new cluster, and no choice of its operator.
+        var taken = present.Select(static text => text.Split(' ')).Where(words => !IsDefault(words) || !IsOpen(words))
+            .Select(static words => words[0]).ToHashSet(StringComparer.Ordinal);
+        var chosen = lines.FindAll(text => wasEmpty && !list.IsError && !taken.Contains(text.Split(' ')[0]));
+        if (lines.Count > chosen.Count)
+        {
+            var count = lines.Count - chosen.Count;
+            terminal.WriteError($"kv: warning: {count} of the backup's {what} not restored; --{what} restores all");
+        }
+        return chosen;
     }
 
     private async Task<bool> SendAsync(NodeConnection connection, string what, string[] command)

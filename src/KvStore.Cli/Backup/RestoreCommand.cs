@@ -19,6 +19,7 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
     private readonly bool _onlyNewer = line.Data.Flags.Contains("--newer");
     private readonly bool _merges = line.Data.Flags.Contains("--merge");
     private readonly bool _onlyMissing = line.Data.Flags.Contains("--missing");
+    private bool _wasEmpty;
 
     /// <summary>Restores the backup and returns the exit code.</summary>
     public async Task<int> RunAsync()
@@ -78,7 +79,9 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
             UndoReport.WarnOfSkipped(terminal, restorer.Kept, mayOverwrite: _merges || _replaces);
         var isComplete = await Definitions(connection, line, terminal)
             .RunAsync(file.Libraries, file.Indexes, replaces: !_onlyNewer && !_onlyMissing);
-        return await configuration.RunAsync(connection) && isComplete ? ExitCode.Ok : ExitCode.ErrorReply;
+        return await configuration.RunAsync(connection, _wasEmpty) && isComplete
+            ? line.Data.ExitCodeOf(isComplete: _onlyMissing || restorer.Kept.Count == 0)
+            : ExitCode.ErrorReply;
     }
 
     /// <summary>Restores libraries and indexes through a connection, and prints the results.</summary>
@@ -89,6 +92,7 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
 
     private void CheckMode(long keys)
     {
+        _wasEmpty = keys == 0;
         if (keys > 0 && !_replaces && !_onlyNewer && !_merges && !_onlyMissing)
         {
             throw new FailedException(

@@ -180,7 +180,7 @@ internal sealed class UndoCommand(CommandLine line, Terminal terminal)
             return ExitCode.ErrorReply;
         if (Mode == UndoMode.Missing && definitions.Restored < plan.Libraries.Count + plan.Indexes.Count)
             terminal.WriteError("kv: warning: changed libraries, indexes or aliases were kept; --merge replaces them");
-        return ExitCode.Ok;
+        return _data.ExitCodeOf(isComplete: Mode == UndoMode.Missing || plan.Skipped.Count == 0);
     }
 
     private string AdviceFor(MomentCopy moment, KeyPublisher publisher)

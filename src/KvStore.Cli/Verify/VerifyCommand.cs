@@ -34,9 +34,13 @@ internal sealed class VerifyCommand(CommandLine line, Terminal terminal)
             var members =
                 group?.Nodes.Select(node => new VerifiedNode(node.Name, node.Gateway, line.Access, node)).ToList()
                 ?? await AskedAsync(connection, asked.Endpoint!);
+            var isComplete = true;
             foreach (var name in await AwayReplicas.FindAsync(connection, members.Select(static node => node.Name)))
+            {
                 output.WriteError($"kv: {name} is not compared: it is away");
-            return await VerifyAsync(members, output);
+                isComplete = false;
+            }
+            return Math.Max(await VerifyAsync(members, output), line.Data!.ExitCodeOf(isComplete));
         });
 
     private async Task<int> VerifyAsync(List<VerifiedNode> nodes, Terminal output)

@@ -16,10 +16,10 @@ public sealed record BackupSettings
     public int Keep { get; init; } = 7;
 
     /// <summary>Whether the backups have the users.</summary>
-    public bool IncludesUsers { get; init; }
+    public bool IncludesUsers { get; init; } = true;
 
     /// <summary>Whether they have the cluster's settings.</summary>
-    public bool IncludesSettings { get; init; }
+    public bool IncludesSettings { get; init; } = true;
 
     internal static BackupSettings From(Config config) => new()
     {

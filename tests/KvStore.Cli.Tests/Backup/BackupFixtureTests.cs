@@ -19,7 +19,7 @@ public sealed class BackupFixtureTests : IDisposable
     [InlineData(5, 4, "104857604")]
     public async Task A_backup_of_each_format_is_restored(int format, int keys, string hugeLength)
     {
-        (await RunAsync("restore", PathOf(format))).ShouldBe($"{keys} keys restored");
+        (await RunAsync("restore", PathOf(format), "--data-only")).ShouldBe($"{keys} keys restored");
 
         (await AskAsync("GET", "text")).ShouldContain("plain");
         (await AskAsync("LLEN", "list")).ShouldEndWith("2");
@@ -95,11 +95,13 @@ public sealed class BackupFixtureTests : IDisposable
     }
 
     [Fact]
-    public async Task The_users_of_a_backup_are_restored_only_if_asked()
+    public async Task A_database_with_keys_gets_the_users_of_a_backup_only_if_asked()
     {
         (await RunAsync("backup", "--check", PathOf(5)))
             .ShouldEndWith("keys: 4, function libraries: 0, users: 2, settings: 1");
-        await RunAsync("restore", PathOf(5));
+        await RunAsync("restore", PathOf(5), "--data-only");
+        await RunAsync("restore", PathOf(5), "--merge");
+        _kv.Error.ShouldContain("of the backup's users not restored; --users restores all");
         (await AskAsync("ACL", "USERS")).ShouldNotContain("ann");
 
         await RunAsync("restore", PathOf(5), "--merge", "--users");
@@ -112,7 +114,7 @@ public sealed class BackupFixtureTests : IDisposable
     {
         _node.HasConfiguredDefault = true;
 
-        await RunAsync("restore", PathOf(5), "--users");
+        await RunAsync("restore", PathOf(5), "--data-only", "--users");
 
         _kv.Error.ShouldContain("warning: user default was not restored");
         _node.Replica.Definitions.Current.Users.Select(static user => user.Name).ShouldBe(["ann"]);

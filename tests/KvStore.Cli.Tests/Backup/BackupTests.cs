@@ -94,6 +94,33 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
+    public async Task An_empty_cluster_gets_the_users_that_it_lacks_and_keeps_its_own()
+    {
+        using var other = new FakeNode("node-2", new(8));
+        await _kv.RunAsync(_node.Port, "ACL", "SETUSER", "shop", "on", "nopass", "~shop:*");
+        await _kv.RunAsync(_node.Port, "ACL", "SETUSER", "admin", "off");
+        await _kv.RunAsync(other.Port, "ACL", "SETUSER", "admin", "on", "nopass", "~new:*");
+        (await _kv.RunAsync("backup", _folder, "--at", _node.Port)).ShouldBe(ExitCode.Ok, _kv.Error);
+
+        (await _kv.RunAsync("restore", _folder, "--at", other.Port)).ShouldBe(ExitCode.Ok, _kv.Error);
+
+        _kv.Error.ShouldBe("kv: warning: 1 of the backup's users not restored; --users restores all\n");
+        await _kv.RunAsync(other.Port, "ACL", "LIST");
+        _kv.Output.ShouldContain("~shop:*");
+        _kv.Output.ShouldContain("~new:*");
+    }
+
+    [Fact]
+    public async Task A_backup_names_what_it_may_not_read()
+    {
+        await _kv.RunAsync(_node.Port, "ACL", "SETUSER", "default", "-acl|list");
+
+        (await _kv.RunAsync("backup", _folder, "--at", _node.Port)).ShouldBe(ExitCode.Ok, _kv.Error);
+
+        _kv.Error.ShouldStartWith("kv: warning: the backup has no users: NOPERM");
+    }
+
+    [Fact]
     public async Task A_private_backup_replaces_a_temporary_file_unless_that_is_being_written()
     {
         Directory.CreateDirectory(_folder);
@@ -142,7 +169,7 @@ public sealed class BackupTests : IDisposable
         Directory.CreateDirectory(_folder);
         // The zero device accepts writes and fails every fsync.
         File.CreateSymbolicLink(FileName + ".tmp", "/dev/zero");
-        (await _kv.RunAsync("backup", _folder, "--at", _node.Port)).ShouldBe(ExitCode.ErrorReply);
+        (await _kv.RunAsync("backup", _folder, "--data-only", "--at", _node.Port)).ShouldBe(ExitCode.ErrorReply);
         _kv.Error.ShouldStartWith($"kv: fsync of {FileName}.tmp failed: ");
         Directory.GetFiles(_folder).ShouldBeEmpty();
     }

@@ -20,8 +20,11 @@ public sealed class ClusterBackupTests : IDisposable
         cluster.Net.Split(cluster[cutOff].Replica);
         cluster.Pass(sinceMs + 100);
 
-        await RunAsync(cluster, $"backup {_folder} --exact --json");
+        _kv.OnPause = () => cluster.Pass(100);
+        var code = await _kv.RunAsync("backup", $"{_folder}/first", "--at", cluster["g1-1"].Port);
+        await RunAsync(cluster, $"backup {_folder} --exact --json --allow-partial");
 
+        code.ShouldBe(warns ? 1 : 0);
         _kv.Error.Contains("g1-1 hears no majority", StringComparison.Ordinal).ShouldBe(warns, _kv.Error);
         _kv.Output.Contains("\"stale\":true", StringComparison.Ordinal).ShouldBe(warns);
     }

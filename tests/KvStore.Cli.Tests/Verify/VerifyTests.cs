@@ -44,9 +44,10 @@ public sealed class VerifyTests : IDisposable
     {
         _first.Replicas = [new("node-3", new(0xc3), new(9), ReplicaState.Away, Lag: -1, Synced: -1, AwayMs: 60_000)];
 
-        (await RunAsync(Verify)).ShouldBe(ExitCode.Ok);
+        (await RunAsync(Verify)).ShouldBe(ExitCode.ErrorReply);
 
         _kv.Error.ShouldBe("kv: node-3 is not compared: it is away\n");
+        (await RunAsync($"{Verify} --allow-partial")).ShouldBe(ExitCode.Ok);
     }
 
     [Fact]

@@ -52,7 +52,7 @@ internal sealed class FinishCommand(CommandLine line, Terminal terminal, Endpoin
             : $"finished at offset {quiet.First.Offset}, but a save of the source hides any later write; "
                 + "switch only if it refused writes meanwhile");
         WarnOf(inexact);
-        return ExitCode.Ok;
+        return line.Data.ExitCodeOf(isComplete: quiet.IsCertain);
     }
 
     private static async Task<Checkpoint> ReadAsync(FollowTarget target) => await target.ReadCheckpointAsync() switch
@@ -94,6 +94,8 @@ internal sealed class FinishCommand(CommandLine line, Terminal terminal, Endpoin
             await CompareAsync(quiet, target, used, inexact | InexactTypes.Modules);
             return InexactTypes.None;
         }
+        if (!line.Data!.Flags.Contains(DataArguments.AllowPartial))
+            throw new FailedException($"{Comparison.Forbidden}, or add {DataArguments.AllowPartial} to count the keys");
         terminal.WriteError($"kv: {Comparison.Forbidden}");
         CompareCounts(quiet.First, counts, quiet.Latest);
         return inexact;

@@ -33,7 +33,7 @@ internal static class FollowVerbs
         if (!finishes && data.Flags.Contains("--force"))
             throw new UsageException("--force is an option of --finish");
         var compares = finishes && !data.Flags.Contains("--force");
-        var allowed = compares ? [.. Flags, "--replace"] : Flags;
+        var allowed = compares ? [.. Flags, "--replace", DataArguments.AllowPartial] : Flags;
         var other = data.Flags.Except(allowed, StringComparer.Ordinal).FirstOrDefault()
             ?? data.Options.FirstOrDefault()?.Key
             ?? (line.Json ? "--json" : LocalLevelOf(line));

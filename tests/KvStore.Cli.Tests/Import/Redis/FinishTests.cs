@@ -91,12 +91,13 @@ public sealed class FinishTests : IDisposable
     [Theory]
     [InlineData(false, "^safe to switch")]
     [InlineData(true, "^finished at offset [0-9]+, but contents were not compared")]
-    public async Task A_user_who_may_not_read_finishes_with_a_warning(bool hasDocuments, string verdict)
+    public async Task A_user_who_may_not_read_finishes_only_with_a_flag(bool hasDocuments, string verdict)
     {
         Prepare("SET k v", "SET k v", hasDocuments ? InexactTypes.Documents : InexactTypes.None);
         _source.Call("ACL", "SETUSER", "default", "resetkeys");
 
-        (await FinishAsync()).ShouldBe(0, _target.Kv.Error);
+        (await FinishAsync()).ShouldBe(1);
+        (await FinishAsync("--allow-partial")).ShouldBe(0, _target.Kv.Error);
 
         _target.Kv.Output.ShouldMatch(verdict);
         _target.Kv.Error.ShouldContain("cannot compare contents");
