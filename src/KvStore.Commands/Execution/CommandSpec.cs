@@ -256,7 +256,7 @@ public sealed partial class CommandSpec : CommandShape
 
     private bool HasOwnLevel()
     {
-        if (IsDelete || Role != TransactionRole.Queued || Has(CommandTraits.Resumes))
+        if (IsDelete || Role != TransactionRole.Queued || Has(CommandTraits.Resumes | CommandTraits.ChangesIndexes))
             return true;
         return Has(CommandFlags.Query | CommandFlags.OnlyLinearizable);
     }

@@ -49,9 +49,15 @@ internal static class IndexChanges
     /// </summary>
     public static void DropIfFlushed(ref readonly CommandContext context)
     {
-        if (DropsAll(in context) && IsDroppedHere(in context))
+        if (DropsAll(in context) && IsDroppedHere(in context) && !MayBeLate(in context))
             Put(in context, [.. context.Replica.Definitions.Current.Indexes.Select(static index => (index.Name, ""))]);
     }
+
+    // The client of a repeated flush may have gone on with another connection, and have created indexes there.
+    private static bool MayBeLate(ref readonly CommandContext context) =>
+        context.Session.Numbering is { Replay: { } replay, Number: var number }
+        && replay.Read(number, out _) is not null
+        && !ReferenceEquals(replay.Definitions, context.Replica.Definitions.Current);
 
     private static bool IsDroppedHere(ref readonly CommandContext context)
     {

@@ -49,6 +49,20 @@ public sealed class ResumedSessionTests : IDisposable
     }
 
     [Fact]
+    public void A_late_repeat_of_a_flush_leaves_the_indexes_that_were_created_since()
+    {
+        var leader = _nodes["n1"];
+        Begin("n1").Resp("FLUSHALL");
+        var late = Resume("n1", "0 1", ":1");
+        Resume("n2", "0 1", ":1").Resp("FLUSHALL").ShouldBe("+OK");
+        leader.Turn(() => leader.Replica.Definitions.PutIndexes(("later", "text")));
+
+        late.Resp("FLUSHALL").ShouldBe("+OK");
+
+        leader.Replica.Definitions.Current.HasIndexes.ShouldBeTrue();
+    }
+
+    [Fact]
     public void A_write_that_only_the_dead_leader_had_runs_on_the_next()
     {
         var first = Begin("n1");

@@ -11,7 +11,7 @@ internal static class SearchTable
     private const string OneDefinition = "O(N) where N is the size of the definition";
     private const string Matches = "O(N) where N is the number of matching documents";
 
-    // Definitions replicate as users do, so no level sends a change to the leader.
+    // No level applies to a change. Route sends it to the leader, which logs it among its mutations.
     private const CommandFlags Changes = Write | NoScript | OwnReplica | Defines;
 
     public static CommandSpec[] Commands { get; } =
@@ -58,6 +58,7 @@ internal static class SearchTable
             Complexity = cost,
             // The parts that delete an index's documents have one argument more than a client may send.
             IsConditional = name is "dropindex" or "drop" ? static arguments => arguments.Count == 4 : null,
+            Traits = flags.HasFlag(Defines) ? CommandTraits.ChangesIndexes : default,
             Since = "0.4.0",
         };
 

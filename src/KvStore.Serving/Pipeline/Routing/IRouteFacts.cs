@@ -51,6 +51,9 @@ internal interface IRouteFacts
     /// <summary>Whether it is a query that would wait here for indexes which the leader may have.</summary>
     bool AwaitsIndexes();
 
+    /// <summary>Whether it changes an index, and a leader could put that in its order.</summary>
+    bool ChangesIndexInOrder();
+
     /// <summary>Whether one of its keys is a collection whose writes the leader orders.</summary>
     bool FindsOrderedType();
 

@@ -90,7 +90,7 @@ internal readonly partial record struct Route(Destination Destination, Consisten
     private static Destination DestinationFromFollower<T>(T call)
         where T : IRouteFacts
     {
-        if (call.IsForwarded || call.AwaitsIndexes())
+        if (call.IsForwarded || call.AwaitsIndexes() || call.ChangesIndexInOrder())
             return Destination.Leader;
         if (!NeedsLeadersLog(call))
             return call.IsCaughtUp ? Destination.Here : Destination.AfterBarrier;
@@ -117,7 +117,7 @@ internal readonly partial record struct Route(Destination Destination, Consisten
     {
         // Only a replica knows the types of its keys, and the state of its indexes.
         if (call.IsOwnGroup)
-            return DeletesOrderedType(call) || call.AwaitsIndexes();
+            return DeletesOrderedType(call) || call.AwaitsIndexes() || call.ChangesIndexInOrder();
         // A replica of the other group has found one of those, and has handed a command of this batch back.
         if (call is not { WasHandedBack: true, SkipsLeader: false })
             return false;

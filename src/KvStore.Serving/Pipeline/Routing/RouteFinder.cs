@@ -92,6 +92,22 @@ internal sealed partial class RouteFinder(
         return isRebuildingIndexes() && _replica.Leadership.Followed is not null;
     }
 
+    // A follower may drop its own change with a lost leader's writes, before any peer has fetched it.
+    private bool ChangesIndexInOrder(CommandSpec spec, RequestArguments arguments, ClientSession session)
+    {
+        if (!spec.Has(CommandTraits.ChangesIndexes) || !_replica.Leadership.UsesTerms || Skips(_replica.Groups.Name))
+            return false;
+        // Above level leader the voters confirm it. The client's node deletes the documents of an index, in parts.
+        return session.PreferredLevels.Write == ConsistencyLevel.Leader && !DeletesDocuments(spec, arguments);
+    }
+
+    private static bool DeletesDocuments(CommandSpec spec, RequestArguments arguments) => spec.Name switch
+    {
+        "ft.dropindex" => arguments.Count > 2,
+        "ft.drop" => arguments.Count != 3 || !arguments.Has(2, "KEEPDOCS"u8),
+        _ => false,
+    };
+
     private bool FindsOrderedType(CommandSpec spec, RequestArguments arguments, int database)
     {
         foreach (var i in spec.KeysIn(arguments))
@@ -161,6 +177,8 @@ internal sealed partial class RouteFinder(
         public bool MustLeaveRound() => node.MustLeaveRound(spec, arguments, session);
 
         public bool AwaitsIndexes() => node.AwaitsIndexes(spec);
+
+        public bool ChangesIndexInOrder() => node.ChangesIndexInOrder(spec, arguments, session);
 
         public bool FindsOrderedType() => node.FindsOrderedType(spec, arguments, session.Database);
 
