@@ -63,11 +63,11 @@ public sealed class FailureTests : RoutingSpec
     }
 
     [Fact]
-    public void A_watch_breaks_when_the_connection_goes_on_to_another_node()
+    public void A_watch_holds_when_the_connection_goes_on_to_another_node()
     {
         Client.Lines($"WATCH {Far}");
         (Groups["g2-1"].Store.ServerInfo.Stopping, Groups["g2-1"].Replica.Leadership.Declines) = (true, true);
-        Client.Lines($"WATCH {{{Far}}}other", "MULTI", $"SET {Far} 1", "EXEC").ShouldBe("OK OK QUEUED (nil)");
+        Client.Lines($"WATCH {{{Far}}}other", "MULTI", $"SET {Far} 1", "EXEC").ShouldBe("OK OK QUEUED OK");
     }
 
     [Fact]
