@@ -30,8 +30,14 @@ internal sealed class Replay(long first, long count)
     /// <summary>Whether a command without an entry may have run.</summary>
     /// <param name="owner">The group of its keys; null if there is no single one.</param>
     /// <param name="epoch">Of the slot map.</param>
-    public bool MayHide(string? owner, long epoch) =>
-        !IsComplete && !(owner is not null && Known is var (groups, since) && since == epoch && groups.Contains(owner));
+    public bool MayHide(string? owner, long epoch)
+    {
+        if (IsComplete)
+            return false;
+        if (owner is null || Known is not var (groups, since))
+            return true;
+        return since != epoch || !groups.Contains(owner);
+    }
 
     /// <summary>Adds a group's receipts.</summary>
     /// <param name="entries">Those of a <see cref="ReplyJournal"/>.</param>
