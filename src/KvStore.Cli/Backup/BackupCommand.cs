@@ -1,7 +1,6 @@
 using KvStore.Backup;
 using KvStore.Backup.Storage;
 using KvStore.Cli.Arguments;
-using KvStore.Cli.Errors;
 using KvStore.Cli.Printing;
 using KvStore.Client;
 using KvStore.Core.Backup;

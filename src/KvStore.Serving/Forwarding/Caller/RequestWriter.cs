@@ -5,7 +5,6 @@ using KvStore.Core.Binary;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Messages;
-using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 using KvStore.Serving.Forwarding.Caller.Splitting;

@@ -2,7 +2,6 @@ using System.IO.Hashing;
 using KvStore.Commands.Execution;
 using KvStore.Core.Binary;
 using KvStore.Core.Replication.Messages;
-using KvStore.Core.Slots;
 using KvStore.Protocol.Resp;
 using KvStore.Serving.Pipeline;
 using Reach = KvStore.Commands.Execution.Reach;
