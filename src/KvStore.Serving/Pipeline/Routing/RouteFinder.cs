@@ -97,6 +97,9 @@ internal sealed partial class RouteFinder(
     {
         if (!spec.Has(CommandTraits.ChangesIndexes) || !_replica.Leadership.UsesTerms || Skips(_replica.Groups.Name))
             return false;
+        // Other groups keep a lost leader's change, and its repeat would fail. So only a former leader forwards one.
+        if (_replica.Groups.IsActive && _replica.Status.LastNumber == 0)
+            return false;
         // Above level leader the voters confirm it. The client's node deletes the documents of an index, in parts.
         return session.PreferredLevels.Write == ConsistencyLevel.Leader && !DeletesDocuments(spec, arguments);
     }
