@@ -93,7 +93,7 @@ public sealed class PrivacyTests : IDisposable
         {
             DataFolder = Path.Combine(_folder.FullName, "data"),
             BackupFolder = Path.Combine(_folder.FullName, "backups"),
-            Hocon = "kv.backup.interval = 1s",
+            Hocon = "kv.backup { interval = 1s, users = off }",
         };
         await using (var node = await KvNode.StartAsync(options))
         {

@@ -136,6 +136,9 @@ public sealed partial class CommandSpec : CommandShape
     /// <summary>For a write that depends on what it finds only with some options: whether it has one of them.</summary>
     internal Func<RequestArguments, bool>? IsConditional { get; init; }
 
+    /// <summary>For a change of an index or alias: whether it deletes no keys, so that the leader can run it.</summary>
+    internal Func<RequestArguments, bool>? ChangesOnlyIndex { get; init; }
+
     /// <summary>True for a blind delete, which needs the leader for a list, set or stream.</summary>
     internal bool IsDelete { get; init; }
 
@@ -256,7 +259,8 @@ public sealed partial class CommandSpec : CommandShape
 
     private bool HasOwnLevel()
     {
-        if (IsDelete || Role != TransactionRole.Queued || Has(CommandTraits.Resumes | CommandTraits.ChangesIndexes))
+        if (IsDelete || Role != TransactionRole.Queued || Has(CommandTraits.Resumes)
+            || ChangesOnlyIndex is not null)
             return true;
         return Has(CommandFlags.Query | CommandFlags.OnlyLinearizable);
     }

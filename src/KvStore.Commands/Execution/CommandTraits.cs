@@ -132,7 +132,4 @@ internal enum CommandTraits : long
 
     /// <summary>CLIENT CACHING still applies to the command after it.</summary>
     KeepsCaching = 1L << 49,
-
-    /// <summary>It changes the definition of an index or alias, which takes its place in the leader's order.</summary>
-    ChangesIndexes = 1L << 50,
 }

@@ -58,7 +58,12 @@ internal static class SearchTable
             Complexity = cost,
             // The parts that delete an index's documents have one argument more than a client may send.
             IsConditional = name is "dropindex" or "drop" ? static arguments => arguments.Count == 4 : null,
-            Traits = flags.HasFlag(Defines) ? CommandTraits.ChangesIndexes : default,
+            ChangesOnlyIndex = name switch
+            {
+                "dropindex" => static arguments => arguments.Count == 2,
+                "drop" => static arguments => arguments.Count == 3 && arguments.Has(2, "KEEPDOCS"u8),
+                _ => flags.HasFlag(Defines) ? static _ => true : null,
+            },
             Since = "0.4.0",
         };
 

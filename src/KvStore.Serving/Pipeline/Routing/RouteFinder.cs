@@ -95,21 +95,14 @@ internal sealed partial class RouteFinder(
     // A follower may drop its own change with a lost leader's writes, before any peer has fetched it.
     private bool ChangesIndexInOrder(CommandSpec spec, RequestArguments arguments, ClientSession session)
     {
-        if (!spec.Has(CommandTraits.ChangesIndexes) || !_replica.Leadership.UsesTerms || Skips(_replica.Groups.Name))
+        if (spec.ChangesOnlyIndex is null || !_replica.Leadership.UsesTerms || Skips(_replica.Groups.Name))
             return false;
         // Other groups keep a lost leader's change, and its repeat would fail. So only a former leader forwards one.
         if (_replica.Groups.IsActive && _replica.Status.LastNumber == 0)
             return false;
         // Above level leader the voters confirm it. The client's node deletes the documents of an index, in parts.
-        return session.PreferredLevels.Write == ConsistencyLevel.Leader && !DeletesDocuments(spec, arguments);
+        return session.PreferredLevels.Write == ConsistencyLevel.Leader && spec.ChangesOnlyIndex(arguments);
     }
-
-    private static bool DeletesDocuments(CommandSpec spec, RequestArguments arguments) => spec.Name switch
-    {
-        "ft.dropindex" => arguments.Count > 2,
-        "ft.drop" => arguments.Count != 3 || !arguments.Has(2, "KEEPDOCS"u8),
-        _ => false,
-    };
 
     private bool FindsOrderedType(CommandSpec spec, RequestArguments arguments, int database)
     {
