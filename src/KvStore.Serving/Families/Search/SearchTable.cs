@@ -11,7 +11,7 @@ internal static class SearchTable
     private const string OneDefinition = "O(N) where N is the size of the definition";
     private const string Matches = "O(N) where N is the number of matching documents";
 
-    // No level applies to a change. Route sends it to the leader, which logs it among its mutations.
+    // Definitions replicate as users do, so no level sends a change to the leader. Only a former leader does.
     private const CommandFlags Changes = Write | NoScript | OwnReplica | Defines;
 
     public static CommandSpec[] Commands { get; } =

@@ -51,7 +51,7 @@ internal interface IRouteFacts
     /// <summary>Whether it is a query that would wait here for indexes which the leader may have.</summary>
     bool AwaitsIndexes();
 
-    /// <summary>Whether it changes an index, and a leader could put that in its order.</summary>
+    /// <summary>Whether it is a change of an index that must take its place in the leader's order.</summary>
     bool ChangesIndexInOrder();
 
     /// <summary>Whether one of its keys is a collection whose writes the leader orders.</summary>

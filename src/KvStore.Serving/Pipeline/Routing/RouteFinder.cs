@@ -92,13 +92,13 @@ internal sealed partial class RouteFinder(
         return isRebuildingIndexes() && _replica.Leadership.Followed is not null;
     }
 
-    // A follower may drop its own change with a lost leader's writes, before any peer has fetched it.
+    // A former leader may drop its own change with its last writes, before any peer has fetched it.
     private bool ChangesIndexInOrder(CommandSpec spec, RequestArguments arguments, ClientSession session)
     {
         if (spec.ChangesOnlyIndex is null || !_replica.Leadership.UsesTerms || Skips(_replica.Groups.Name))
             return false;
-        // Other groups keep a lost leader's change, and its repeat would fail. So only a former leader forwards one.
-        if (_replica.Groups.IsActive && _replica.Status.LastNumber == 0)
+        // Others do not forward it: peers may fetch a lost leader's change, and its repeat would then fail.
+        if (_replica.Status.LastNumber == 0)
             return false;
         // Above level leader the voters confirm it. The client's node deletes the documents of an index, in parts.
         return session.PreferredLevels.Write == ConsistencyLevel.Leader && spec.ChangesOnlyIndex(arguments);
