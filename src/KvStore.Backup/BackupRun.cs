@@ -219,7 +219,7 @@ public sealed class BackupRun(BackupCluster cluster, long createdAtMs) : IEntryV
         var list = await cluster.SendAsync(null, command, subcommand);
         if (!list.IsError)
             return list.Items;
-        // Any other refusal passes, and the backup should be repeated.
+        // Any other refusal is temporary, so the backup should fail and be repeated.
         var text = list.ToString();
         var isDenied = text.StartsWith("NOPERM", StringComparison.Ordinal)
             || text.StartsWith("ERR unknown", StringComparison.Ordinal);

@@ -17,7 +17,7 @@ internal static class RestoreForms
             return syntax with { Least = 1, Most = 1, Takes = syntax.Takes + ", or --until TIME" };
         }
         Refuse("or --until, not both; --missing keeps later writes", "--newer");
-        Refuse("or --until, not both", "--plain-keys", "--encoded-keys", "--users", "--settings");
+        Refuse("or --until, not both", "--plain-keys", "--encoded-keys", "--users", "--settings", "--data-only");
         if (given.Contains("--output"))
             Refuse("or --output, not both", "--replace", "--merge", "--missing", "--dry-run", "--without-pins");
         return syntax;

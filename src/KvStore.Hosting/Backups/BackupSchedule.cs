@@ -117,6 +117,7 @@ internal sealed class BackupSchedule : IAsyncDisposable
         {
             IncludesUsers = _settings.IncludesUsers,
             IncludesSettings = _settings.IncludesSettings,
+            OnOmitted = (what, refusal) => _log.Warning("the backup has no {0}: {1}", what, refusal),
             MustBeExact = true,
         };
         await BackupFile.WriteAsync(path, run, cancellation);

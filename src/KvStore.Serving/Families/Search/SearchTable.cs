@@ -11,7 +11,7 @@ internal static class SearchTable
     private const string OneDefinition = "O(N) where N is the size of the definition";
     private const string Matches = "O(N) where N is the number of matching documents";
 
-    // Definitions replicate as users do, so no level sends a change to the leader. Only a former leader does.
+    // Definitions replicate as users do, so only a node with writes of its own sends a change to the leader.
     private const CommandFlags Changes = Write | NoScript | OwnReplica | Defines;
 
     public static CommandSpec[] Commands { get; } =
