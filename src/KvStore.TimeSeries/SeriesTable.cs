@@ -69,6 +69,8 @@ internal static class SeriesTable
             Syntax = syntax,
             Summary = summary,
             Complexity = complexity,
+            // It also removes a rule whose destination has moved to another group.
+            Reach = name is "deleterule" ? Reach.FirstKey : Reach.None,
             IsQuick = name is "add" or "incrby" or "decrby",
             MemberOverheadBytes = Chunk.NameBytes + Chunk.MaxBytes,
             Join = keys == NoKey ? LabelSearch.Join : null,

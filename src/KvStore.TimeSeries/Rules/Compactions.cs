@@ -8,11 +8,16 @@ namespace KvStore.TimeSeries.Rules;
 
 /// <summary>
 /// Applies the rules of a series. A rule counts only while its two series name each other, so deleting or copying a
-/// key needs no hook. It is inactive while the two could be in different groups.
+/// key needs no hook. It is inactive while the two could be in different groups, and its source then takes no samples.
 /// </summary>
 internal sealed class Compactions(Series source, ReplicaFacts replica)
 {
+    public const string Separated = "CROSSSLOT the destination of a compaction rule is in another slot; "
+        + "pin both keys to one group, or use TS.DELETERULE";
+
     public Series Source => source;
+
+    public bool HasInactiveRule => source.StoredRules().Exists(stored => !Reaches(stored.Destination));
 
     public static Compactions Of(Series series, ref readonly CommandContext context) => new(series, context.Facts);
 
@@ -100,6 +105,15 @@ internal sealed class Compactions(Series source, ReplicaFacts replica)
         }
     }
 
+    /// <summary>Removes an inactive rule, whose destination may be in another group. False if there is none.</summary>
+    public bool TryForgetInactive(byte[] destination)
+    {
+        if (Reaches(destination) || source.Get(Rule.NameOf(SeriesMembers.RuleTag, destination)).IsEmpty)
+            return false;
+        Forget(destination);
+        return true;
+    }
+
     /// <summary>Removes a rule from the source.</summary>
     public void Forget(ReadOnlySpan<byte> destination)
     {
@@ -107,8 +121,8 @@ internal sealed class Compactions(Series source, ReplicaFacts replica)
         source.Collections.Delete(source.Key, Rule.NameOf(SeriesMembers.RuleTag, destination));
     }
 
-    public bool Feeds(Series destination) => destination.Source is { } key && key.AsSpan().SequenceEqual(source.Key)
-        && !key.AsSpan().SequenceEqual(destination.Key);
+    public bool Feeds(Series destination) => Reaches(destination.Key) && destination.Source is { } key
+        && key.AsSpan().SequenceEqual(source.Key) && !key.AsSpan().SequenceEqual(destination.Key);
 
     public static OpenBucket BucketOf(Series origin, Series destination) =>
         SeriesMembers.TryRead(origin.Get(Rule.NameOf(SeriesMembers.BucketTag, destination.Key)), out OpenBucket bucket)
@@ -116,13 +130,12 @@ internal sealed class Compactions(Series source, ReplicaFacts replica)
             : new(-1, Sample.None);
 
     /// <summary>Drops the rules that have ended, or an old dump of a destination would bring its rule back.</summary>
+    /// <remarks>None may be inactive.</remarks>
     public List<(Series Destination, Rule Rule)> PruneToInForce()
     {
         List<(Series Destination, Rule Rule)> rules = [];
         foreach (var rule in Stored())
         {
-            if (!Reaches(rule.Destination.Key))
-                continue;
             if (Feeds(rule.Destination))
                 rules.Add(rule);
             else

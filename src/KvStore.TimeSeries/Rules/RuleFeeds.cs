@@ -9,6 +9,11 @@ internal struct RuleFeeds
     private Dictionary<byte[], List<RuleFeed>>? _bySource;
     private Dictionary<byte[], RuleFeed>? _byDestination;
 
+    /// <summary>Whether the series at an argument must refuse samples. It changes nothing.</summary>
+    public readonly bool HasInactiveRule(ref readonly CommandContext context, int key) =>
+        _bySource?.GetAlternateLookup<ReadOnlySpan<byte>>().ContainsKey(context[key]) != true
+        && Compactions.Of(new(context.Keyspace, context[key].ToArray()), in context).HasInactiveRule;
+
     /// <summary>The rules in force of the series at an argument.</summary>
     public List<RuleFeed> Of(ref readonly CommandContext context, int key)
     {

@@ -59,6 +59,11 @@ internal static class DefinitionCommands
             return;
         var (compactions, destination) =
             (Compactions.Of(source, in context), new Series(context.Keyspace, context[2].ToArray()));
+        if (compactions.TryForgetInactive(destination.Key))
+        {
+            Acknowledge(in context);
+            return;
+        }
         var exists = compactions.Feeds(destination) && Compactions.Of(destination, in context).Origin() is not null;
         if (context.Fails(exists ? null : Prefix + "compaction rule does not exist"))
             return;

@@ -39,6 +39,8 @@ internal static class SampleCommands
         if (context.Fails(range.Read(in context, 2)) || context.Open(1) is not { } series)
             return;
         var (compactions, last, horizon) = (Compactions.Of(series, in context), series.Last, series.Horizon);
+        if (context.Fails(compactions.HasInactiveRule ? Compactions.Separated : null))
+            return;
         if (compactions.Listed().Exists(rule => rule.Rule.Buckets.StartOf(range.From) < horizon))
         {
             context.Reply.Error(Prefix + "When a series has compactions, deleting samples or compaction buckets "
@@ -173,6 +175,8 @@ internal static class SampleCommands
             context.Reply.Integer(last.Time);
             return null;
         }
+        if (tail.HasRules && feeds.HasInactiveRule(in context, key))
+            return Compactions.Separated;
         var writer = new SeriesWriter(collections, context[key], self);
         if (sample.Time > last.Time)
             writer.Append(lanes, tail, sample);

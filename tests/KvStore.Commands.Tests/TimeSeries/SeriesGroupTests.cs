@@ -55,7 +55,7 @@ public sealed class SeriesGroupTests : RoutingSpec
     }
 
     [Fact]
-    public void A_rule_needs_one_slot_and_rests_if_it_has_two()
+    public void A_rule_needs_one_slot_and_its_source_takes_no_samples_if_it_has_two()
     {
         Client.Resp($"TS.CREATERULE {{{Near}}}a {{{Far}}}b AGGREGATION sum 10").ShouldStartWith("-CROSSSLOT");
         Client.Lines($"TS.CREATE {{{Far}}}d", $"TS.CREATERULE {{{Far}}}b {{{Far}}}d AGGREGATION sum 10");
@@ -72,8 +72,12 @@ public sealed class SeriesGroupTests : RoutingSpec
             Client.BeginRaw(TestStore.Encode("RESTORE", key, "0", payload, "REPLACE")).AwaitRaw().ShouldBe("+OK\r\n");
         }
 
-        Client.Resp($"TS.MADD {Far} 1 1 {Far} 20 1", $"TS.GET {other}").ShouldBe("*2 :1 :20 *0");
+        foreach (var write in new[] { $"TS.ADD {Far} 1 1", $"TS.INCRBY {Far} 1", $"TS.DEL {Far} 0 9" })
+            Client.Resp(write).ShouldStartWith("-CROSSSLOT the destination of a compaction rule");
         Client.Lines($"TS.INFO {Far}").ShouldContain($"rules {other} 10 SUM");
+        Client.Resp($"TS.GET {Far}", $"TS.DELETERULE {Far} {other}", $"TS.MADD {Far} 1 1 {Far} 20 1", $"TS.GET {other}")
+            .ShouldBe("*0 +OK *2 :1 :20 *0");
+        Client.Resp($"TS.DELETERULE {Far} {other}").ShouldEndWith("compaction rule does not exist");
 
         Client.Resp($"TS.CREATE {{{other}}}s", $"TS.CREATERULE {{{other}}}s {other} AGGREGATION sum 10")
             .ShouldBe("+OK +OK");
