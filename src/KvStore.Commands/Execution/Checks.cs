@@ -54,7 +54,7 @@ internal enum Checks
     /// <summary>It may block.</summary>
     Blocking = 1 << 14,
 
-    /// <summary>It may change users, settings, libraries or indexes.</summary>
+    /// <summary>It may change users.</summary>
     Definitions = 1 << 15,
 
     /// <summary>It may need a cold value.</summary>

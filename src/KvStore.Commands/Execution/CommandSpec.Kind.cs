@@ -10,10 +10,13 @@ public sealed partial class CommandSpec
     // Without the options of IsConditional.
     private CallKind _kind;
 
+    /// <summary>The kind of a call, if its flags and <see cref="IsConditional"/> cannot tell that.</summary>
+    internal Func<RequestArguments, CallKind>? KindOfCall { get; init; }
+
     /// <summary>The kind of a call outside a transaction. That of EXEC is the strongest.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal CallKind KindOf(in RequestArguments arguments) =>
-        IsConditional?.Invoke(arguments) == true ? CallKind.ReadModifyWrite : _kind;
+        IsConditional?.Invoke(arguments) == true ? CallKind.ReadModifyWrite : KindOfCall?.Invoke(arguments) ?? _kind;
 
     private CallKind FindKind()
     {
@@ -28,6 +31,8 @@ public sealed partial class CommandSpec
 
     private CallKind FindKindOfWrite()
     {
+        if (Reach == Reach.Catalog)
+            return CallKind.CatalogChange;
         var mayBeBlind = Has(CommandFlags.Blind) || IsConditional is not null;
         if (HasKeys && !mayBeBlind)
             return CallKind.ReadModifyWrite;

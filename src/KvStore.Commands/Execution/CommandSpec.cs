@@ -136,9 +136,6 @@ public sealed partial class CommandSpec : CommandShape
     /// <summary>For a write that depends on what it finds only with some options: whether it has one of them.</summary>
     internal Func<RequestArguments, bool>? IsConditional { get; init; }
 
-    /// <summary>For a change of an index or alias: whether it deletes no keys, so that the leader can run it.</summary>
-    internal Func<RequestArguments, bool>? ChangesOnlyIndex { get; init; }
-
     /// <summary>True for a blind delete, which needs the leader for a list, set or stream.</summary>
     internal bool IsDelete { get; init; }
 
@@ -218,8 +215,7 @@ public sealed partial class CommandSpec : CommandShape
             | If(MayUseSeveralKeys, Checks.SeveralKeys)
             | If(HasOwnLevel(), Checks.OwnLevel)
             | If(Has(CommandFlags.Blocking), Checks.Blocking)
-            // EXEC and FLUSHALL, which have no keys, may change definitions too.
-            | If(Has(CommandFlags.Defines) || !HasKeys, Checks.Definitions);
+            | If(Has(CommandFlags.Defines) || Role == TransactionRole.Executes, Checks.Definitions);
         MaxQuickArguments = CountQuickArguments();
 
         static Checks If(bool applies, Checks check) => applies ? check : Checks.None;
@@ -259,8 +255,7 @@ public sealed partial class CommandSpec : CommandShape
 
     private bool HasOwnLevel()
     {
-        if (IsDelete || Role != TransactionRole.Queued || Has(CommandTraits.Resumes)
-            || ChangesOnlyIndex is not null)
+        if (IsDelete || Role != TransactionRole.Queued || Has(CommandTraits.Resumes) || Reach == Reach.Catalog)
             return true;
         return Has(CommandFlags.Query | CommandFlags.OnlyLinearizable);
     }

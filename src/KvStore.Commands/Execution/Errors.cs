@@ -110,6 +110,9 @@ internal static class Errors
 
     public const string NoSwapInGroups = "ERR SWAPDB is not supported while the keys are on several groups";
 
+    public const string BeingRemoved =
+        "TRYAGAIN the script uses an undeclared key that is being trimmed or flushed; not applied";
+
     public const string SlotMoving = "TRYAGAIN the key's slot is moving to another group; not applied";
 
     public static string GroupDown(string group) => $"CLUSTERDOWN no node of group {group} is serving; not applied";

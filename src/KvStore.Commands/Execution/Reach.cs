@@ -36,6 +36,12 @@ internal enum Reach : byte
     /// <summary>HSCAN, SSCAN and ZSCAN: one key, and a cursor.</summary>
     MemberCursor,
 
+    /// <summary>It uses the catalog of indexes and libraries, which belongs to the empty key of database 0.</summary>
+    Catalog,
+
+    /// <summary>Only its first key must be in the group.</summary>
+    FirstKey,
+
     /// <summary>WAIT and WAITAOF, which cover the groups that the connection has written to.</summary>
     Wait,
 

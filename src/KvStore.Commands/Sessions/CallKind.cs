@@ -30,6 +30,9 @@ internal enum CallKind : byte
 
     /// <summary>A script or transaction that may write, or the WATCH before one.</summary>
     Anything,
+
+    /// <summary>A change of indexes or libraries, or a transaction with one.</summary>
+    CatalogChange,
 }
 
 internal static class CallKinds

@@ -1,3 +1,4 @@
+using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Messages;
@@ -22,6 +23,8 @@ internal sealed class DropGather(IndexCatalog catalog, IndexSchema schema, strin
     private readonly Dictionary<string, ulong> _cursors = new(StringComparer.Ordinal);
     private KeyRegion _scanned;
     private SlotMap? _map;
+    private bool _isRemoving;
+    private bool _isRemoved;
 
     /// <inheritdoc/>
     public override bool ExpectsRegion => true;
@@ -29,7 +32,7 @@ internal sealed class DropGather(IndexCatalog catalog, IndexSchema schema, strin
     /// <inheritdoc/>
     public override List<Part> Split(SlotMap map, ref readonly CommandContext context)
     {
-        if (RefusalOf(in context) is not null)
+        if (_isRemoved || RefusalOf(in context) is not null)
             return [];
         // A group may have gained keys before its cursor. Other pins give regions another meaning.
         if (_map?.Epoch != map.Epoch)
@@ -46,12 +49,16 @@ internal sealed class DropGather(IndexCatalog catalog, IndexSchema schema, strin
             var cursor = _cursors.GetValueOrDefault(group.Name, ulong.TrailingZeroCount(left.Bits));
             parts.Add(new(group.Name, DropPart.Of(in context, definition, cursor), group.Owned, []));
         }
-        return parts;
+        _isRemoving = parts.Count == 0;
+        return _isRemoving ? [RemovalOf(in context)] : parts;
     }
 
     /// <inheritdoc/>
     public override void Take(SessionHandle handle, ReadOnlyMemory<byte> reply)
     {
+        _isRemoved = _isRemoving;
+        if (_isRemoved)
+            return;
         var cursor = _cursors[handle.Link.Group] = (ulong)RespValues.NumberOf(reply);
         var passed = cursor == 0 ? RangeSet.All : new((1UL << CursorTag.RangeOf(cursor)) - 1);
         _scanned = _scanned.With(handle.Region.InRanges(passed));
@@ -62,12 +69,24 @@ internal sealed class DropGather(IndexCatalog catalog, IndexSchema schema, strin
     /// <inheritdoc/>
     public override void Join(ref CommandContext context)
     {
-        if (RefusalOf(in context) is { } refusal)
-            context.Reply.Error(refusal);
-        else
-            catalog.Remove(in context, schema.Name);
-        if (context.Reply.HasError)
-            context.Statistics.CountError(context.Reply);
+        if (_isRemoved)
+        {
+            context.Reply.Ok();
+            return;
+        }
+        context.Reply.Error(RefusalOf(in context)!);
+        context.Statistics.CountError(context.Reply);
+    }
+
+    // The same command in the form that keeps the documents, so that the user's permissions cover it.
+    private Part RemovalOf(ref readonly CommandContext context)
+    {
+        var call = new ArgumentList();
+        call.Add(context[0]);
+        call.Add(Encoding.Latin1.GetBytes(schema.Name));
+        if (context.Spec.Name == "ft.drop")
+            call.Add("KEEPDOCS"u8);
+        return new(context.Placement.Scopes.OfCatalog().Owner!, call.Take(0, call.Count), KeyRegion.None, []);
     }
 
     private string? RefusalOf(ref readonly CommandContext context) =>

@@ -76,10 +76,6 @@ internal sealed class IndexCatalog(Replica replica)
         return ReferenceEquals(_entries.Find(schema.Name)?.Schema, schema);
     }
 
-    /// <summary>Removes an index and its aliases, and replies.</summary>
-    public void Remove(ref readonly CommandContext context, string name) =>
-        Put(in context, [.. _entries.AliasesOf(name).Append(name).Select(static key => (key, ""))]);
-
     private static void Put(ref readonly CommandContext context, List<(string Name, string Text)> changes)
     {
         if (IndexChanges.Put(in context, changes) is { } error)
@@ -180,7 +176,7 @@ internal sealed class IndexCatalog(Replica replica)
         var deletesDocuments = DeletesDocuments(args);
         IndexAccess.Require(in context, index.Schema, writes: deletesDocuments);
         if (!deletesDocuments)
-            Remove(in context, name);
+            Put(in context, [.. _entries.AliasesOf(name).Append(name).Select(static key => (key, ""))]);
         else if (context.IsNested)
             throw SearchException.Unsupported("deleting an index's documents (DD) in a transaction");
         else

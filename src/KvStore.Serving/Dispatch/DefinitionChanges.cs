@@ -10,7 +10,7 @@ using KvStore.Serving.Sessions;
 namespace KvStore.Serving.Dispatch;
 
 /// <summary>
-/// Above level leader, the voters confirm the definitions twice for a command that changes them: before it
+/// Above level leader, the voters confirm the definitions twice for a command that changes users: before it
 /// runs, so that it builds on every acknowledged change, and before its reply leaves.
 /// </summary>
 internal static class DefinitionChanges
@@ -20,7 +20,7 @@ internal static class DefinitionChanges
     {
         if (!verdict.Proceeds
             || context.Session is not { Command.DefinesAt: null, Remote: null } session
-            || !(Defines(context.Spec, session) || IndexChanges.DropsAll(in context))
+            || !Defines(context.Spec, session)
             || context.Server.Loading || context.Server.WriteRefusal is not null)
             return verdict;
         var confirmation = context.Replica.Quorum.ConfirmDefinitions(session.Levels.Write);

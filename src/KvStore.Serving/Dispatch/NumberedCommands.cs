@@ -268,6 +268,9 @@ internal sealed class NumberedCommands(Bindings bindings)
         var session = context.Session;
         if (LeavesNoReceipt(spec))
             return true;
+        // The drop of an index with its documents runs in parts, which have no number.
+        if (spec is { Reach: Reach.Catalog, MayWrite: true } && spec.KindOf(context.Arguments) == CallKind.Local)
+            return true;
         if (spec.Role == TransactionRole.Executes && !AllQueued(session, static queued => !LeavesNoReceipt(queued)))
             return true;
         if (replay.IsComplete || KindOf(spec) == KeptAs.Nothing || !spec.Accepts(context.Count))
@@ -308,10 +311,6 @@ internal sealed class NumberedCommands(Bindings bindings)
             context.Reply.Error(Errors.ReplyLost);
         else
             context.Reply.Relay(reply);
-        // The node of the first attempt may have failed between the flush and the drop of the indexes.
-        context.Spec = spec;
-        if (!spec.HasKeys && reply is [(byte)'+', ..])
-            IndexChanges.DropIfFlushed(in context);
         // This node has not tracked its keys.
         if (session.Tracking is { } tracking)
             context.Tracking.Invalidate(tracking, keys: null);

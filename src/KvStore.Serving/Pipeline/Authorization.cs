@@ -18,6 +18,7 @@ internal sealed partial class Authorization(
     CommandViews views,
     Func<RequestLimits> limits,
     Placement placement,
+    RemovalQueue removals,
     EvictionWaits eviction,
     ReplicaMinimum minimum,
     CommandCounters counters,
@@ -142,6 +143,9 @@ internal sealed partial class Authorization(
     {
         if (placement.RefusalInScript(spec, arguments, script) is { } misplaced)
             return misplaced;
+        // It has waited only for the keys that it declares, and for its first database.
+        if (removals.Locking(spec, arguments, script.Session) is not null)
+            return Errors.BeingRemoved;
         if (RefusalBySize(spec, arguments) is { } tooLong)
             return tooLong;
         // A script that has written is not stopped halfway by the node's state.

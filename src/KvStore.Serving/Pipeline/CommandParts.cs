@@ -69,7 +69,7 @@ public sealed class CommandParts
         Waits = new(views, Pause, Placement.Moves, Removals, Waiters, FollowerReads);
         ReplicaMinimum = new(views.Replica.Health, views.Replica.CopyWait);
         Authorization = new(
-            views, () => Limits, Placement, Waits.Eviction, ReplicaMinimum, Statistics.Counters, Running);
+            views, () => Limits, Placement, Removals, Waits.Eviction, ReplicaMinimum, Statistics.Counters, Running);
         Admission = new(
             views, Authorization, Routes, Waits, Pause, ReplicaMinimum, Removals, Waiters, Placement,
             Statistics.Counters, FollowerReads);

@@ -3,7 +3,7 @@ using KvStore.Commands.Execution;
 namespace KvStore.Serving.Pipeline;
 
 /// <summary>Changes the replicated definitions of indexes and aliases for a command.</summary>
-internal static class IndexChanges
+internal static partial class IndexChanges
 {
     /// <summary>
     /// Stores changes, and has the reply wait until the live nodes have them. Empty text deletes a name. Returns null,
@@ -26,45 +26,23 @@ internal static class IndexChanges
         return null;
     }
 
-    /// <summary>Whether the command is a flush that has indexes to drop.</summary>
-    public static bool DropsAll(ref readonly CommandContext context)
-    {
-        if (!context.Replica.Definitions.Current.HasIndexes)
-            return false;
-        if (KeepsIndexes(in context))
-            return false;
-        if (context.Spec.FlushesSelected)
-            return context.Keyspace.Database == 0;
-        return context.Spec.FlushesAll;
-    }
-
     /// <summary>Whether a flush has the option with which tools replace only the keys.</summary>
     public static bool KeepsIndexes(ref readonly CommandContext context) =>
         context.Count == 2 && context.Is(1, "KEEPINDEXES"u8);
 
-    /// <summary>
-    /// Drops all indexes if the command, which has succeeded, is such a flush. The client's node does so, because only
-    /// it learns that all groups have committed. In a transaction or script, the next command must see the change.
-    /// A flush that is one entry of consensus includes the drop, since it may commit after its client has gone.
-    /// </summary>
+    /// <summary>Drops all indexes if the command is such a flush. Of its parts, that with the catalog does.</summary>
     public static void DropIfFlushed(ref readonly CommandContext context)
     {
-        if (DropsAll(in context) && IsDroppedHere(in context) && !MayBeLate(in context))
-            Put(in context, [.. context.Replica.Definitions.Current.Indexes.Select(static index => (index.Name, ""))]);
+        if (!context.IsPart || context.Placement.Scopes.OfCatalog().Owner == context.Replica.Groups.Name)
+            DropAll(in context);
     }
 
-    // The client of a repeated flush may have gone on with another connection, and have created indexes there.
-    private static bool MayBeLate(ref readonly CommandContext context) =>
-        context.Session.Numbering is { Replay: { } replay, Number: var number }
-        && replay.Read(number, out _) is not null
-        && !ReferenceEquals(replay.Definitions, context.Replica.Definitions.Current);
-
-    private static bool IsDroppedHere(ref readonly CommandContext context)
+    private static void DropAll(ref readonly CommandContext context)
     {
-        if (context.IsNested || context.Session.Remote is null)
-            return true;
-        if (!context.Replica.Scope.IsDrafting)
-            return false;
-        return !context.IsPart || context.Replica.Groups.Map.Groups.Count == 1;
+        var definitions = context.Replica.Definitions.Current;
+        if (!definitions.HasIndexes || KeepsIndexes(in context))
+            return;
+        if (context.Spec.FlushesSelected ? context.Keyspace.Database == 0 : context.Spec.FlushesAll)
+            Put(in context, [.. definitions.Indexes.Select(static index => (index.Name, ""))]);
     }
 }

@@ -1,6 +1,7 @@
 using System.Buffers.Text;
 using System.Text;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Sharding;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
@@ -60,6 +61,8 @@ internal sealed class ScopeFinder(
         return new(ranges, slot, map.OwnerOf(place).Name, map.Fenced.Contains(place), HasPins: place.Pin != 0);
     }
 
+    public SlotScope OfCatalog() => OfKey(database: 0, []);
+
     public SlotScope OfRegion(KeyRegion region)
     {
         var owner = groups.Map.OwnerOf(region)?.Name;
@@ -93,6 +96,8 @@ internal sealed class ScopeFinder(
         Reach.Database or Reach.Cursor => OfDatabase(database),
         Reach.Swap =>
             OfDatabase(DatabaseIn(arguments[1], database)).With(OfDatabase(DatabaseIn(arguments[2], database))),
+        Reach.Catalog when spec.KindOf(arguments) != CallKind.Local => OfCatalog(),
+        Reach.FirstKey => OfKey(database, arguments[1]),
         Reach.Import when arguments.Count > 3 => OfName(arguments[2]),
         _ => default,
     };

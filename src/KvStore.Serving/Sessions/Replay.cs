@@ -24,9 +24,6 @@ internal sealed class Replay(long first, long count)
     /// <summary>Otherwise: the groups that have it, and a slot map under which no other has run their keys.</summary>
     public (IReadOnlySet<string> Groups, long Epoch)? Known { get; init; }
 
-    /// <summary>Those of this node when the session was resumed.</summary>
-    public required DefinitionSet Definitions { get; init; }
-
     /// <summary>Whether a command without an entry may have run.</summary>
     /// <param name="owner">The group of its keys; null if there is no single one.</param>
     /// <param name="epoch">Of the slot map.</param>

@@ -23,6 +23,8 @@ internal static class SessionCalls
         // An error on any node.
         if (session.Transaction is not { IsAborted: false } transaction)
             return CallKind.Local;
+        if (transaction.ChangesCatalog)
+            return CallKind.CatalogChange;
         // Even one that only reads must run where its watch is.
         var hasRemoteWatch = session.Watch is { RemoteNumber: > 0 };
         return CallKinds.OfTransaction(transaction.MayWrite || hasRemoteWatch, transaction.HasOrderedRead);

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using KvStore.Commands.Execution;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Serving.Sessions;
@@ -33,6 +34,9 @@ internal sealed class Transaction
     /// <summary>True when one of them is a read that sees the leader's writes by default.</summary>
     public bool HasOrderedRead { get; private set; }
 
+    /// <summary>True when one of them changes indexes or libraries.</summary>
+    public bool ChangesCatalog { get; private set; }
+
     /// <summary>The database of the last queued SELECT, in which the next command will run; null if none.</summary>
     public int? Database { get; set; }
 
@@ -53,6 +57,7 @@ internal sealed class Transaction
         Bytes += bytes;
         MayWrite |= command.MayWrite;
         HasOrderedRead |= command.IsOrderedRead;
+        ChangesCatalog |= command is CommandSpec { Reach: Reach.Catalog, MayWrite: true };
     }
 
     /// <summary>A command can't be queued: nothing will be executed, and nothing is kept.</summary>

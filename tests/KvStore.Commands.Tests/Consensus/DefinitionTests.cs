@@ -7,6 +7,9 @@ namespace KvStore.Commands.Tests.Consensus;
 /// <summary>Above level leader, a majority acknowledges changes of users and libraries.</summary>
 public sealed class DefinitionTests : RoundSpec
 {
+    private const string NoQuorum = "NOQUORUM needed replies from 2 of 3 voters, got: n3; not applied";
+    private const string LeaderLost = "the leader failed or did not answer in time; the command may have been applied";
+
     public DefinitionTests()
         : base(new ReplicaSettings { Durable = true })
     {
@@ -16,17 +19,16 @@ public sealed class DefinitionTests : RoundSpec
     }
 
     [Theory]
-    [InlineData("ACL SETUSER new on")]
-    [InlineData("ACL DELUSER old")]
-    [InlineData("FUNCTION DELETE lib")]
-    [InlineData("MULTI\nFUNCTION FLUSH\nEXEC")]
-    public void A_node_that_has_just_been_cut_off_changes_nothing(string command)
+    [InlineData("ACL SETUSER new on", NoQuorum)]
+    [InlineData("ACL DELUSER old", NoQuorum)]
+    [InlineData("FUNCTION DELETE lib", LeaderLost)]
+    [InlineData("MULTI\nFUNCTION FLUSH\nEXEC", LeaderLost)]
+    public void A_node_that_has_just_been_cut_off_changes_nothing(string command, string error)
     {
         var before = Nodes["n3"].Replica.Definitions.Current;
         Isolate("n3");
 
-        Client.Lines(command, "PING")
-            .ShouldEndWith("NOQUORUM needed replies from 2 of 3 voters, got: n3; not applied PONG");
+        Client.Lines(command, "PING").ShouldEndWith($"{error} PONG");
 
         Nodes["n3"].Replica.Definitions.Current.ShouldBeSameAs(before);
     }
@@ -54,7 +56,7 @@ public sealed class DefinitionTests : RoundSpec
     }
 
     [Theory]
-    [InlineData("FUNCTION FLUSH")]
+    [InlineData("ACL DELUSER old")]
     [InlineData("MULTI\nACL DELUSER old\nACL DELUSER default\nEXEC")]
     public void A_change_that_reaches_no_other_voter_has_an_unknown_outcome(string command)
     {
@@ -71,6 +73,15 @@ public sealed class DefinitionTests : RoundSpec
         Client.Resp("MULTI", "FUNCTION FLUSH", "EXEC").ShouldEndWith("*1 +OK");
 
         Nodes.Hosts.SelectMany(static host => host.Replica.Definitions.Current.Libraries).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void A_transaction_that_is_rolled_back_keeps_the_libraries()
+    {
+        Client.Lines("MULTI", "FUNCTION FLUSH", $"KEYS {new string('x', 2_000)}", "EXEC").ShouldContain("EXECABORT");
+
+        Nodes.Run(100);
+        Nodes.Hosts.ShouldAllBe(static host => host.Replica.Definitions.Current.Libraries.Any());
     }
 
     [Fact]

@@ -19,12 +19,12 @@ public sealed class SlicedFlushTests
     [Theory]
     [InlineData(0, "one")]
     [InlineData(1, "leader")]
-    public void Others_are_served_during_FLUSHDB_and_a_write_after_its_reply_survives(int gateway, string level)
+    public void Other_databases_are_served_during_FLUSHDB_and_a_write_after_its_reply_survives(int gateway, string level)
     {
         using var cluster = FilledCluster();
         var client = cluster.Send(gateway, $"CONSISTENCY {level}", "FLUSHDB", "SET k1 new");
         RunSlice(cluster);
-        long.Parse(cluster.Ask(0, "DBSIZE")).ShouldBeInRange(1, Keys - 1);
+        cluster[0].Replica.Data.Count.ShouldBeInRange(Keys + 1, (2 * Keys) - 1);
         cluster.Ask(2, "SELECT 1", "SET other 1").ShouldBe("OK OK");
         client.Status.ShouldBe(BatchStatus.Suspended);
         while (cluster[0].Removals.HasWork)
@@ -34,17 +34,40 @@ public sealed class SlicedFlushTests
         cluster[0].ServerInfo.Administered.ShouldBe(["FLUSHDB"]);
     }
 
-    [Fact]
-    public void A_key_that_is_modified_during_FLUSHDB_loses_its_old_value()
+    [Theory]
+    [InlineData(0, "INCR k1|INCR k2|INCR new", "1 1 1", 3)]
+    [InlineData(2, "INCR k1|INCR k2|INCR new", "1 1 1", 3)]
+    [InlineData(0, "DBSIZE", "0", 0)]
+    [InlineData(2, "DBSIZE", "0", 0)]
+    [InlineData(2, "SELECT 2|MOVE k1 0", "OK 1", 1)]
+    [InlineData(2, "SELECT 2|MULTI|SELECT 0|INCR k1|EXEC", "OK OK QUEUED QUEUED OK 1", 1)]
+    public void A_command_on_the_database_follows_the_whole_FLUSHDB(int gateway, string lines, string replies, int keys)
     {
         using var cluster = FilledCluster();
         cluster.Send(0, "FLUSHDB");
         RunSlice(cluster);
-        var key = cluster.Ask(0, "RANDOMKEY");
-        cluster.Ask(0, $"INCR {key}").ShouldBe("2");
+
+        var client = cluster.Send(gateway, lines.Split('|'));
         while (cluster[0].Removals.HasWork)
             RunSlice(cluster);
-        cluster.Ask(0, "DBSIZE").ShouldBe("0");
+
+        (client.Replies, cluster.Ask(0, "DBSIZE")).ShouldBe((replies, $"{keys}"));
+    }
+
+    [Fact]
+    public void FLUSHDB_fails_rather_than_delete_a_write_at_the_next_leader()
+    {
+        using var cluster = FilledCluster();
+        var client = cluster.Send(0, "FLUSHDB");
+        cluster[0].Replica.Leadership.Declines = true;
+        cluster.Pass(1_000);
+        cluster.Ask(1, "INCR new").ShouldBe("1");
+
+        while (cluster[0].Removals.HasWork)
+            RunSlice(cluster);
+
+        client.Replies.ShouldEndWith("may have been applied in part: the leader has changed");
+        cluster.Ask(1, "GET new").ShouldBe("1");
     }
 
     [Fact]

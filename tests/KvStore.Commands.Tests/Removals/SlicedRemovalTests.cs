@@ -20,13 +20,13 @@ public sealed class SlicedRemovalTests : IDisposable
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public void A_trim_is_answered_after_its_last_slice_and_a_follower_sees_smaller_trims(int gateway)
+    public void A_trim_is_answered_after_its_last_slice_and_level_one_sees_smaller_trims(int gateway)
     {
         var client = _cluster.Send(gateway, "INCR n", "LTRIM k 2500 2509", "RPUSH k x", "INCR n");
         RunSlice();
-        _cluster.Ask(2, "LLEN k", "LINDEX k 0", "LINDEX k -1").ShouldBe("4000 2000 5999");
+        _cluster.Ask(2, "CONSISTENCY one", "LLEN k", "LINDEX k 0", "LINDEX k -1").ShouldBe("OK 4000 2000 5999");
         RunSlice();
-        _cluster.Ask(2, "LLEN k", "LINDEX k 0", "LINDEX k -1").ShouldBe("2000 2500 4499");
+        _cluster.Ask(2, "CONSISTENCY one", "LLEN k", "LINDEX k 0", "LINDEX k -1").ShouldBe("OK 2000 2500 4499");
         client.Replies.ShouldNotContain("OK");
         RunSlice();
         client.Replies.ShouldBe("1 OK 11 2");
@@ -38,6 +38,8 @@ public sealed class SlicedRemovalTests : IDisposable
     [InlineData(0, "EXISTS other k|LLEN k", "1 10")]
     [InlineData(0, "MULTI|PING|LLEN k|EXEC", "OK QUEUED QUEUED PONG 10")]
     [InlineData(0, "BLMOVE k other LEFT LEFT 0", "5990")]
+    [InlineData(1, "LLEN k", "10")]
+    [InlineData(1, "MULTI|LLEN k|EXEC", "OK QUEUED 10")]
     [InlineData(1, "LPOP k", "5990")]
     [InlineData(1, "INCR n|LPOP k|INCR n", "1 5990 2")]
     [InlineData(1, "MULTI|INCR n|LPOP k|EXEC", "OK QUEUED QUEUED 1 5990")]
@@ -62,6 +64,17 @@ public sealed class SlicedRemovalTests : IDisposable
         client.Status.ShouldBe(BatchStatus.Suspended);
         Finish();
         client.Status.ShouldBe(BatchStatus.Done);
+    }
+
+    [Fact]
+    public void A_follower_reads_by_itself_again_after_a_trim()
+    {
+        _cluster.Send(0, KeepLastTen);
+        _cluster[1].Replica.Leadership.HasPartOfWrite.ShouldBeTrue();
+
+        Finish();
+
+        _cluster[1].Replica.Leadership.HasPartOfWrite.ShouldBeFalse();
     }
 
     [Theory]

@@ -14,13 +14,14 @@ public sealed partial class Leadership
     private readonly Origins _origins;
     private readonly Elector _election;
     private readonly RecentWrites _recent;
+    private readonly MutationStream _stream;
 
     internal Leadership(ReplicaContext context, Peers peers, MutationStream stream, Repairs repairs)
     {
         (_context, _peers, _origins, Causality) = (context, peers, stream.Origins, stream.Causality);
         Connectivity = new(context, peers);
         _election = new(context, peers, stream, repairs.Scheduler, Connectivity);
-        _recent = new(context, _origins, stream);
+        (_recent, _stream) = (new(context, _origins, stream), stream);
     }
 
     /// <summary>Orders messages after the writes that their sender had applied.</summary>
@@ -37,6 +38,13 @@ public sealed partial class Leadership
 
     /// <summary>The peer that this replica follows; null if it has the role itself, or during an election.</summary>
     public IncarnationId? Followed => IsBeingDeposed ? null : _election.Followed?.Replica;
+
+    /// <summary>True if there is a leader, and it is not the only replica.</summary>
+    public bool CommitsWithOthers => IsLeading ? _stream.HasPeers : Followed is not null;
+
+    /// <summary>True on a follower that has a part of a write: of one in slices, or from a sync session.</summary>
+    public bool HasPartOfWrite => UsesTerms && Followed is { } leader
+        && (_origins.Find(leader)?.HasPart == true || _origins.Find(_peers.Registrations.CommitOrigin)?.HasPart == true);
 
     /// <summary>Grows whenever this replica's view of the leadership changes.</summary>
     public long Changes => _election.View.Sequence;

@@ -1,7 +1,7 @@
 namespace KvStore.Core.Replication.Metadata;
 
 // The definition of a search index is the text of the commands that made it. It replicates as a function library does:
-// the last change of a name wins, and above level leader the voters confirm it.
+// the last change of a name wins. Above level one, a leader commits each change before it spreads (Route).
 //
 // Indexes are part of the head of a DefinitionSet, which is logged and sent whole, until a change splits the set. From
 // then on they are in a Merkle tree by name (IndexTree):

@@ -136,7 +136,8 @@ internal sealed partial class MutationStream
             var progress = Origins.Of(origin);
             if (mark.Number > progress.Applied)
             {
-                advanced = true;
+                // The last slice may be among them. Otherwise the next one says so.
+                (advanced, progress.IsSlicing) = (true, false);
                 _acknowledge.Add(origin);
                 KeptTransfers.OnMissed(origin, mark);
                 // The last of them may be a receipt without an entry, and this replica's own must come after it.
@@ -293,7 +294,9 @@ internal sealed partial class MutationStream
         Kept.Take(record);
         // The last record of a committed entry may be a decision on the registry, which begins as definitions do.
         var mayBeDecision = isLast && entry.Origin == peers.Registrations.CommitOrigin;
-        if (!mayBeDecision && DefinitionRecord.Begins(record.Value))
+        if (SliceRecord.Is(record.Value))
+            Origins.Of(entry.Origin).IsSlicing = record.Value.SequenceEqual(SliceRecord.Unfinished);
+        else if (!mayBeDecision && DefinitionRecord.Begins(record.Value))
             definitions.Commit(DefinitionRecord.Read(record.Value), entry.Sender == context.Identity.Incarnation);
     }
 

@@ -65,6 +65,12 @@ public sealed class OriginProgress
     /// <summary>The same without the <see cref="LocalWrites"/>.</summary>
     internal ulong SeenOrderedBeyond => _seenOrdered > Clock ? _seenOrdered : 0;
 
+    /// <summary>True if its last <see cref="SliceRecord"/> has announced further slices.</summary>
+    internal bool IsSlicing { get; set; }
+
+    /// <summary>True while the keyspace may show only a part of one of its writes.</summary>
+    internal bool HasPart => IsSlicing || SeenOrderedBeyond > 0;
+
     /// <summary>How often something has arrived out of order, and the highest clock of it.</summary>
     public OriginMark BeyondMark { get; private set; }
 

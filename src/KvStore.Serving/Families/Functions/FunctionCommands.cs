@@ -110,11 +110,28 @@ internal static class FunctionCommands
         context.Replica.Definitions.Current.Libraries.Select(static l => l.Name).ToHashSet(StringComparer.Ordinal);
 
     private static string? Put(
-        ref readonly CommandContext context, IReadOnlyList<(string Name, string Code)> added, bool deletesOthers) =>
-        LibraryAccess.RefusalToPut(in context, added, deletesOthers) ?? context.Libraries.Put(added, deletesOthers);
+        ref readonly CommandContext context, IReadOnlyList<(string Name, string Code)> added, bool deletesOthers)
+    {
+        PrepareRollback(in context);
+        return LibraryAccess.RefusalToPut(in context, added, deletesOthers)
+            ?? context.Libraries.Put(added, deletesOthers);
+    }
+
+    private static void PrepareRollback(ref readonly CommandContext context)
+    {
+        var definitions = context.Replica.Definitions;
+        var before = definitions.Current;
+        context.Running.OnRollback(() =>
+        {
+            var (old, now) = (before.Libraries.ToList(), definitions.Current.Libraries.ToList());
+            var added = now.ExceptBy(old.Select(static l => l.Name), static l => l.Name, StringComparer.Ordinal);
+            definitions.PutLibraries([.. old.Except(now), .. added.Select(static l => (l.Name, ""))]);
+        });
+    }
 
     private static void Delete(ref readonly CommandContext context, IEnumerable<string> names)
     {
+        PrepareRollback(in context);
         var error = LibraryAccess.RefusalToChange(in context)
             ?? context.Replica.Definitions.PutLibraries([.. names.Select(static n => (n, ""))]);
         if (Completes(in context, error))

@@ -13,8 +13,7 @@ internal static class FunctionTable
     private const string DependsOnFunction = "Depends on the function that is executed.";
     private const string AllCode = "O(N) where N is the size of all libraries";
 
-    // Libraries replicate as users do, so no level sends a change to the leader.
-    private const CommandFlags Changes = Write | NoScript | OwnReplica | Defines;
+    private const CommandFlags Changes = Write | NoScript;
 
     public static CommandSpec[] Commands { get; } =
     [
@@ -49,6 +48,7 @@ internal static class FunctionTable
     [
         new(Group, "function|delete", 3, Changes, NoKey, FunctionCommands.Delete)
         {
+            Reach = Reach.Catalog,
             Syntax = "library-name",
             Summary = "Delete a library and its functions",
             Since = "7.0.0",
@@ -60,6 +60,7 @@ internal static class FunctionTable
         },
         new(Group, "function|flush", -2, Changes, NoKey, FunctionCommands.Flush)
         {
+            Reach = Reach.Catalog,
             Syntax = "[ASYNC | SYNC]",
             Summary = "Deleting all functions",
             Since = "7.0.0",
@@ -78,6 +79,7 @@ internal static class FunctionTable
         },
         new(Group, "function|load", -3, Changes | DenyOom, NoKey, FunctionCommands.Load)
         {
+            Reach = Reach.Catalog,
             Syntax = "[REPLACE] function-code",
             Summary = "Store a library on all nodes",
             Since = "7.0.0",
@@ -85,6 +87,7 @@ internal static class FunctionTable
         },
         new(Group, "function|restore", -3, Changes | DenyOom, NoKey, FunctionCommands.Restore)
         {
+            Reach = Reach.Catalog,
             Syntax = "serialized-value [FLUSH | APPEND | REPLACE]",
             Summary = "Store the libraries of a FUNCTION DUMP",
             Since = "7.0.0",

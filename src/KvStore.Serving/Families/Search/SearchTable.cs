@@ -1,4 +1,6 @@
 using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
+using KvStore.Protocol.Resp;
 using KvStore.Serving.Pipeline;
 using static KvStore.Commands.Execution.CommandFlags;
 
@@ -11,8 +13,7 @@ internal static class SearchTable
     private const string OneDefinition = "O(N) where N is the size of the definition";
     private const string Matches = "O(N) where N is the number of matching documents";
 
-    // Definitions replicate as users do, so only a node with writes of its own sends a change to the leader.
-    private const CommandFlags Changes = Write | NoScript | OwnReplica | Defines;
+    private const CommandFlags Changes = Write | NoScript;
 
     public static CommandSpec[] Commands { get; } =
     [
@@ -27,7 +28,7 @@ internal static class SearchTable
         Of("aliasadd", 3, Changes, "alias index", "Give an index another name"),
         Of("aliasupdate", 3, Changes, "alias index", "Point an alias at an index"),
         Of("aliasdel", 2, Changes, "alias", "Delete an alias"),
-        Of("_list", 1, ReadOnly | OwnReplica, "", "List the indexes", "O(N) where N is the number of indexes"),
+        Of("_list", 1, ReadOnly, "", "List the indexes", "O(N) where N is the number of indexes"),
         Of("info", 2, ReadOnly | Query, "index", "Get the schema, size and progress of an index", Matches),
         Of("tagvals", 3, ReadOnly | Query, "index field", "List the values of a tag field", Matches)
             .With(values: ValueUse.Unnamed),
@@ -56,16 +57,24 @@ internal static class SearchTable
             Syntax = syntax,
             Summary = summary,
             Complexity = cost,
-            // The parts that delete an index's documents have one argument more than a client may send.
-            IsConditional = name is "dropindex" or "drop" ? static arguments => arguments.Count == 4 : null,
-            ChangesOnlyIndex = name switch
+            Reach = flags.HasFlag(Query) || flags.HasFlag(OwnReplica) ? Reach.None : Reach.Catalog,
+            // Some libraries send an empty argument in place of the option.
+            KindOfCall = name switch
             {
-                "dropindex" => static arguments => arguments.Count == 2,
-                "drop" => static arguments => arguments.Count == 3 && arguments.Has(2, "KEEPDOCS"u8),
-                _ => flags.HasFlag(Defines) ? static _ => true : null,
+                "dropindex" => static call => KindOfDrop(call, call.Count == 2 || (call.Count == 3 && call[2].IsEmpty)),
+                "drop" => static call => KindOfDrop(call, call.Count == 3 && call.Has(2, "KEEPDOCS"u8)),
+                _ => null,
             },
             Since = "0.4.0",
         };
+
+    // The client's node deletes the documents in parts, which have one argument more than a client may send.
+    private static CallKind KindOfDrop(RequestArguments arguments, bool keepsDocuments)
+    {
+        if (keepsDocuments)
+            return CallKind.CatalogChange;
+        return arguments.Count == 4 ? CallKind.ReadModifyWrite : CallKind.Local;
+    }
 
     private static void Execute(ref CommandContext context)
     {

@@ -13,8 +13,7 @@ namespace KvStore.Serving.Forwarding.Callee;
 
 // A draft can change state outside the keyspace. Its own commands see the changes at once. For all others:
 // * Changes of indexes, aliases and libraries take effect on each replica that applies the entry, which carries them
-//   (DefinitionRecord). A transaction that changes libraries also waits for DefinitionQuorum, and leaves a receipt
-//   without replies.
+//   (DefinitionRecord). The reply also waits for DefinitionQuorum.
 // * Messages and keyspace events are sent when the draft's own leader commits the entry.
 // * SCRIPT FLUSH, and the pinning by SCRIPT LOAD, take effect when the round succeeds. The receipt has no replies, so a
 //   later leader answers TIMEOUT.

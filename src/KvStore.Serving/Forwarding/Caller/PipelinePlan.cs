@@ -1,4 +1,5 @@
 using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Sharding;
@@ -42,7 +43,8 @@ internal sealed class PipelinePlan(
     {
         if (spec.Has(CommandFlags.Blocking | CommandFlags.Watches))
             return false;
-        return spec.Reach is Reach.Keys or Reach.Transfer or Reach.EachKey or Reach.Script or Reach.Import;
+        return spec.Reach
+            is Reach.Keys or Reach.Transfer or Reach.EachKey or Reach.Script or Reach.Import or Reach.Catalog;
     }
 
     /// <summary>Plans the current command, which goes to a group's target, and as many later ones as it can.</summary>
@@ -81,11 +83,12 @@ internal sealed class PipelinePlan(
         return true;
     }
 
-    private static bool IsSimpleInTransaction(CommandSpec spec) => IsSimple(spec) && RequestFormat.RunsRemotely(spec);
+    private static bool IsSimpleInTransaction(CommandSpec spec) =>
+        IsSimple(spec) && spec.Reach != Reach.Catalog && RequestFormat.RunsRemotely(spec);
 
     private static bool StaysInGroup(CommandSpec spec)
     {
-        if (spec.Role == TransactionRole.Executes)
+        if (spec.Role == TransactionRole.Executes || spec.Reach == Reach.Catalog)
             return true;
         // EVAL loads its script, which a later EVALSHA in another group may need.
         return spec is { ExecutesOthers: true, Script: ScriptSource.Text };
@@ -152,6 +155,9 @@ internal sealed class PipelinePlan(
         if (share is null)
             return false;
         if (_only is not null && share != _only)
+            return false;
+        // Earlier commands in other groups may use what it changes.
+        if (spec.Reach == Reach.Catalog && (Count > 1 || spec.KindOf(arguments) != CallKind.CatalogChange))
             return false;
 
         var level = routes.LevelIn(share.Group, spec, arguments, session);

@@ -160,7 +160,7 @@ internal sealed class ReplyRelay(
     {
         var (spec, session) = (context.Spec, context.Session);
         if (!spec.HasKeys && !RespValues.IsError(answer.Bytes))
-            IndexChanges.DropIfFlushed(in context);
+            IndexChanges.DropAfterRemoteFlush(in context);
         if (!answer.RanHere && !spec.Has(CommandFlags.Blocking))
             executor.NoteRelayed(spec, context.Arguments, session, context.Reply);
         ShowCalls(answer, step: 0, in context);

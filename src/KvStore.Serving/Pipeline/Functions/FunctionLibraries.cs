@@ -128,7 +128,7 @@ internal sealed class FunctionLibraries(Definitions store, IScripts scripts)
                 _retryAtMs += RetryTimeFactor * (long)(CompileTime - before).TotalMilliseconds;
         }
         _functions.Dictionary.Clear();
-        // Two nodes may have accepted one function name at once. On every node, the first library by name has it.
+        // At level one, two nodes may accept one function name. On every node, the first library by name has it.
         foreach (var function in store.Current.Libraries.SelectMany(library => _libraries[library.Name].Functions))
             _functions.Dictionary.TryAdd(function.Name, function);
         if (All.All(static library => library.Error is not Pending))

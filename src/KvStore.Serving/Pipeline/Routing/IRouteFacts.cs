@@ -51,8 +51,11 @@ internal interface IRouteFacts
     /// <summary>Whether it is a query that would wait here for indexes which the leader may have.</summary>
     bool AwaitsIndexes();
 
-    /// <summary>Whether it is a change of an index that must take its place in the leader's order.</summary>
-    bool ChangesIndexInOrder();
+    /// <summary>Whether the group has a leader that needs other nodes to commit.</summary>
+    bool CommitsWithOthers();
+
+    /// <summary>Whether it would begin to read on a follower that has only a part of a write.</summary>
+    bool MaySeePart();
 
     /// <summary>Whether one of its keys is a collection whose writes the leader orders.</summary>
     bool FindsOrderedType();

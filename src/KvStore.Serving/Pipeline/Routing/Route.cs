@@ -65,7 +65,11 @@ internal readonly partial record struct Route(Destination Destination, Consisten
         // A draft's receipts are not kept yet, so it waits for the open round instead of joining one.
         if (call.Spec.Has(CommandTraits.Resumes))
             return ConsistencyLevel.Leader;
-        var level = LevelsNow(call).Of(call.Kind);
+        var kind = call.Kind;
+        var level = LevelsNow(call).Of(kind);
+        // The catalog also spreads by gossip, which no successor can take back. So a change is committed first.
+        if (kind == CallKind.CatalogChange && level == ConsistencyLevel.Leader && call.CommitsWithOthers())
+            return ConsistencyLevel.Quorum;
         if (level != ConsistencyLevel.One)
             return level;
         return NeedsLeaderAtLevelOne(call) ? ConsistencyLevel.Leader : ConsistencyLevel.One;
@@ -90,10 +94,10 @@ internal readonly partial record struct Route(Destination Destination, Consisten
     private static Destination DestinationFromFollower<T>(T call)
         where T : IRouteFacts
     {
-        if (call.IsForwarded || call.AwaitsIndexes() || call.ChangesIndexInOrder())
+        if (call.IsForwarded || call.AwaitsIndexes())
             return Destination.Leader;
         if (!NeedsLeadersLog(call))
-            return call.IsCaughtUp ? Destination.Here : Destination.AfterBarrier;
+            return DestinationOfRead(call);
         if (!call.RefusesWrites)
             return Destination.Leader;
         // A node that cannot log could not apply the leader's writes. So a script runs here, and its writes are
@@ -101,6 +105,14 @@ internal readonly partial record struct Route(Destination Destination, Consisten
         if (LevelsNow(call).Read == ConsistencyLevel.Leader && !call.IsCaughtUp)
             return Destination.AfterBarrier;
         return Destination.Here;
+    }
+
+    private static Destination DestinationOfRead<T>(T call)
+        where T : IRouteFacts
+    {
+        if (call.MaySeePart())
+            return Destination.Leader;
+        return call.IsCaughtUp ? Destination.Here : Destination.AfterBarrier;
     }
 
     private static bool NeedsLeadersLog<T>(T call)
@@ -117,7 +129,7 @@ internal readonly partial record struct Route(Destination Destination, Consisten
     {
         // Only a replica knows the types of its keys, and the state of its indexes.
         if (call.IsOwnGroup)
-            return DeletesOrderedType(call) || call.AwaitsIndexes() || call.ChangesIndexInOrder();
+            return DeletesOrderedType(call) || call.AwaitsIndexes();
         // A replica of the other group has found one of those, and has handed a command of this batch back.
         if (call is not { WasHandedBack: true, SkipsLeader: false })
             return false;

@@ -92,17 +92,9 @@ internal sealed partial class RouteFinder(
         return isRebuildingIndexes() && _replica.Leadership.Followed is not null;
     }
 
-    // A former leader may drop its own change with its last writes, before any peer has fetched it.
-    private bool ChangesIndexInOrder(CommandSpec spec, RequestArguments arguments, ClientSession session)
-    {
-        if (spec.ChangesOnlyIndex is null || !_replica.Leadership.UsesTerms || Skips(_replica.Groups.Name))
-            return false;
-        // Others do not forward it: peers may fetch a lost leader's change, and its repeat would then fail.
-        if (_replica.Status.LastNumber == 0)
-            return false;
-        // Above level leader the voters confirm it. The client's node deletes the documents of an index, in parts.
-        return session.PreferredLevels.Write == ConsistencyLevel.Leader && spec.ChangesOnlyIndex(arguments);
-    }
+    // Without a leader, a call waits or falls back as other writes do.
+    private bool CommitsWithOthers(string group) =>
+        group != _replica.Groups.Name || _replica.Leadership.CommitsWithOthers;
 
     private bool FindsOrderedType(CommandSpec spec, RequestArguments arguments, int database)
     {
@@ -174,7 +166,9 @@ internal sealed partial class RouteFinder(
 
         public bool AwaitsIndexes() => node.AwaitsIndexes(spec);
 
-        public bool ChangesIndexInOrder() => node.ChangesIndexInOrder(spec, arguments, session);
+        public bool CommitsWithOthers() => node.CommitsWithOthers(group);
+
+        public bool MaySeePart() => session.Continuation is null && node._replica.Leadership.HasPartOfWrite;
 
         public bool FindsOrderedType() => node.FindsOrderedType(spec, arguments, session.Database);
 

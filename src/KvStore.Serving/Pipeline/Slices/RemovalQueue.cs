@@ -1,5 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Slices;
+using KvStore.Commands.Sessions;
 using KvStore.Core.Memory;
 using KvStore.Core.Replication.Sharding;
 using KvStore.Protocol.Resp;
@@ -9,7 +10,7 @@ namespace KvStore.Serving.Pipeline.Slices;
 
 /// <summary>
 /// The removals in progress, which take turns. One of members locks the name of its key in all databases, because a
-/// transaction or script may select any of them. Used on the store's turn.
+/// transaction or script may select any of them. A flush locks its database. Used on the store's turn.
 /// </summary>
 internal sealed class RemovalQueue
 {
@@ -17,6 +18,7 @@ internal sealed class RemovalQueue
     private const int MaxRemovals = 1024;
 
     private readonly Dictionary<byte[], Removal> _byKey = new(BytesComparer.Instance);
+    private readonly List<DatabaseFlush> _flushes = [];
     private readonly Queue<Removal> _turns = new();
     private readonly Groups _groups;
 
@@ -42,11 +44,16 @@ internal sealed class RemovalQueue
     {
         if (Count == 0)
             return null;
-        var removal = Locking(spec, arguments);
+        var removal = LockingCommand(spec, arguments, session);
         if (spec.Role != TransactionRole.Executes || session.Transaction is not { } transaction)
             return removal;
         foreach (ref readonly var command in transaction.Commands)
-            removal ??= Locking((CommandSpec)command.Command, transaction.ArgumentsOf(command));
+        {
+            var queued = (CommandSpec)command.Command;
+            removal ??= queued.Has(CommandTraits.Selects)
+                ? _flushes.FirstOrDefault()
+                : LockingCommand(queued, transaction.ArgumentsOf(command), session);
+        }
         return removal;
     }
 
@@ -55,6 +62,8 @@ internal sealed class RemovalQueue
     {
         if (removal.Command.Key is { } key)
             _byKey.Add(key, removal);
+        if (removal is DatabaseFlush flush)
+            _flushes.Add(flush);
         _turns.Enqueue(removal);
         Count++;
         UpdateFence();
@@ -66,13 +75,20 @@ internal sealed class RemovalQueue
         var removal = _turns.Dequeue();
         if (removal.Command.Key is { } key)
             _byKey.Remove(key);
+        if (removal is DatabaseFlush flush)
+            _flushes.Remove(flush);
         Count--;
         UpdateFence();
         return removal;
     }
 
-    private Removal? Locking(CommandSpec spec, RequestArguments arguments)
+    private Removal? LockingCommand(CommandSpec spec, RequestArguments arguments, ClientSession session)
     {
+        foreach (var flush in _flushes)
+        {
+            if (spec.KindOf(arguments, session) != CallKind.Local && flush.Covers(spec, session))
+                return flush;
+        }
         foreach (var i in spec.DeclaredKeysIn(arguments))
         {
             if (Find(arguments[i]) is { } removal)

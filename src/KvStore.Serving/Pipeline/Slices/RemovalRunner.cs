@@ -46,6 +46,8 @@ public sealed class RemovalRunner
             _removals.Take().End(Interrupted + refusal);
         else if (!_removals.Next.Command.RegionIn(_replica.Groups).Without(_replica.Groups.Owned).IsEmpty)
             _removals.Take().End(Interrupted + "its slot has moved to another group");
+        else if (_removals.Next is DatabaseFlush { HasLostLock: true })
+            _removals.Take().End(Interrupted + "the leader has changed");
         else if (IsDue && _replica.Writes.MayStamp)
             Run(_removals.Take());
     }
@@ -93,6 +95,7 @@ public sealed class RemovalRunner
         {
             // The last member has gone, and uncovered a value that had lost a conflict with the collection.
         }
+        _replica.Writes.MarkSlices(areUnfinished: context.IsSuspended || HasWork);
         foreach (var keyEvent in context.IsSuspended ? [] : _current.Events)
             context.Notify(keyEvent, _current.Command.Key);
     }

@@ -36,6 +36,7 @@ internal static class RemovalStart
         var pins = context.Replica.Groups.Map.Pins;
         removal.Command = new(context.Spec, arguments, context.Client, key, region, pins, clock);
         context.Removals.Add(removal);
+        context.Replica.Writes.MarkSlices(areUnfinished: true);
         context.Suspend(removal);
     }
 }

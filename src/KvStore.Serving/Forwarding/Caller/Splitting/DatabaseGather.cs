@@ -79,7 +79,7 @@ internal class DatabaseGather(CommandSpec spec) : Gather
                     context.Reply.Relay(found[(int)(context.Keyspace.NextRandom() % (uint)found.Count)].Reply.Span);
                 break;
             default:
-                IndexChanges.DropIfFlushed(in context);
+                IndexChanges.DropAfterRemoteFlush(in context);
                 context.Reply.Ok();
                 break;
         }

@@ -91,7 +91,7 @@ internal sealed class ResumeGather(long first, long count, long waitedMs, Target
             LacksGroup = _absent.Count > 0,
             IsStale = () => replica.Groups.IsActive && replica.ElapsedMs - boundAtMs >= FreshMs && IsStale(replica),
         };
-        var replay = count == 0 ? null : NewReplay(replica);
+        var replay = count == 0 ? null : NewReplay();
         foreach (var (group, (answer, handle, epoch)) in _answers.Where(known => IsBound(known.Key)).ToList())
         {
             groups.Add(group, answer.Ticket, group == own ? context.Bindings.Find(id, answer.Ticket) : null);
@@ -138,7 +138,7 @@ internal sealed class ResumeGather(long first, long count, long waitedMs, Target
     }
 
     // An absent group may still run a first attempt, once it is given the key.
-    private Replay NewReplay(Replica replica)
+    private Replay NewReplay()
     {
         var keysHaveStayed = _absent.Count == 0 && _answers.Values.All(known => known.Epoch == _members.Epoch);
         var bound = _answers.Keys.Where(IsBound).ToHashSet(StringComparer.Ordinal);
@@ -146,7 +146,6 @@ internal sealed class ResumeGather(long first, long count, long waitedMs, Target
         {
             IsComplete = IsComplete,
             Known = keysHaveStayed ? (bound, _members.Epoch) : null,
-            Definitions = replica.Definitions.Current,
         };
     }
 
