@@ -38,6 +38,9 @@ public sealed class ConnectionStringTests
     [InlineData("consistancy=one")]
     [InlineData("defaultDatabase=1024")]
     [InlineData("keyPrefix=shop")]
+    [InlineData("channelPrefix=shop")]
+    [InlineData("tunnel=proxy")]
+    [InlineData("checkCertificateRevocation=true")]
     [InlineData("n9:61OO")]
     [InlineData("a b=c")]
     public void One_mistake_anywhere_is_refused(string mistake)

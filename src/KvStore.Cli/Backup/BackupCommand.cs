@@ -13,7 +13,7 @@ namespace KvStore.Cli.Backup;
 internal sealed class BackupCommand(CommandLine line, Terminal terminal)
 {
     private readonly DataArguments _data = line.Data!;
-    private bool _isStale;
+    private bool _isPartial;
 
     /// <summary>Returns the exit code.</summary>
     public async Task<int> RunAsync()
@@ -24,7 +24,7 @@ internal sealed class BackupCommand(CommandLine line, Terminal terminal)
             var summary = _data.Flags.Contains("--check") ? await CheckAsync(progress) : await WriteAsync(progress);
             progress.Clear();
             terminal.WriteLine(summary);
-            return _data.ExitCodeOf(isComplete: !_isStale);
+            return _data.ExitCodeOf(isComplete: !_isPartial);
         }
         catch (BackupRefusedException error)
         {
@@ -52,11 +52,11 @@ internal sealed class BackupCommand(CommandLine line, Terminal terminal)
         await BackupFile.WriteAsync(path, run, CancellationToken.None);
         progress.Clear();
         if (run.LibraryRefusal is { } refusal)
-            terminal.WriteError($"kv: warning: the backup has no function libraries: {refusal}");
+            terminal.WriteError($"kv: the backup has no function libraries: {refusal}");
         if (run.Inexactness is { } reason)
-            terminal.WriteError($"kv: warning: the backup is not exact, and may have half a transaction: {reason}");
-        _isStale = run.Staleness is not null;
-        if (_isStale)
+            terminal.WriteError($"kv: the backup is not exact, and may have half a transaction: {reason}");
+        _isPartial |= (run.Staleness ?? run.Inexactness) is not null || run.LibraryRefusal is not null;
+        if (run.Staleness is not null)
             terminal.WriteError($"kv: the backup may be stale, and lack acknowledged writes: {run.Staleness}");
         var stale = run.Staleness is null ? "" : ",\"stale\":true";
         var exact = run.Inexactness is null ? "" : ",\"exact\":false";
@@ -69,7 +69,8 @@ internal sealed class BackupCommand(CommandLine line, Terminal terminal)
     {
         if (_data.Flags.Contains($"--{what}"))
             throw new RefusedException(refusal);
-        terminal.WriteError($"kv: warning: the backup has no {what}: {refusal}");
+        _isPartial = true;
+        terminal.WriteError($"kv: the backup has no {what}: {refusal}");
     }
 
     private async Task<string> CheckAsync(Progress progress)

@@ -6,17 +6,19 @@ namespace KvStore.Client;
 internal sealed class NamedOptions
 {
     /// <summary>Options of StackExchange.Redis that have no counterpart here.</summary>
-    /// <remarks>Not <c>keyPrefix</c>, since ignoring it would use other keys.</remarks>
     private static readonly string[] Ignored =
     [
-        "abortConnect", "allowAdmin", "channelPrefix", "checkCertificateRevocation", "configChannel",
+        "abortConnect", "allowAdmin", "configChannel",
         "configCheckSeconds", "connectMode", "connectRetry", "defaults", "highIntegrity", "highPriorityThreads",
         "keepAlive", "maintMovingEndpointType", "maintNotifications", "maintPostEventRelaxed", "maintRelaxedTimeout",
         "maintRelaxedWindowMax", "maxLeased", "maxReplicaFallbackLag", "maxReplicaLag", "maxReplySize",
         "preserveAsyncOrder", "protocol", "proxy", "resolveDns", "responseTimeout", "sentinelPassword", "sentinelUser",
         "serviceName", "setlib", "sharedSubscriptionConnection", "sslProtocols", "tcpKeepAlive", "tiebreaker",
-        "topologyRefreshSeconds", "tunnel", "version", "writeBuffer",
+        "topologyRefreshSeconds", "version", "writeBuffer",
     ];
+
+    /// <summary>Ignoring one of these would use other keys, channels or routes than the application means.</summary>
+    private static readonly string[] Refused = ["keyPrefix", "channelPrefix", "tunnel"];
 
     private static readonly string[] SignsOfSecret = ["pass", "pwd", "://"];
 
@@ -55,6 +57,10 @@ internal sealed class NamedOptions
         options.PrefersLeader = TakeFlag("prefersLeader", otherwise: true);
         options.ResumesSessions = TakeFlag("resumesSessions", otherwise: true);
         options.Consistency = TakeLevel("consistency");
+        if (Array.Find(Refused, name => TakeText(name) is not null) is { } refused)
+            throw ConnectionString.Malformed($"{refused} is not supported");
+        if (TakeFlag("checkCertificateRevocation"))
+            throw ConnectionString.Malformed("checkCertificateRevocation is not supported");
         if (_given.Find(static option => !IsIgnored(option.Name)) is not { } unknown)
             return;
         var advice = FollowsSecret ? ", and put a password with a comma in a URL" : "";

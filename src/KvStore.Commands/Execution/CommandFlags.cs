@@ -94,7 +94,7 @@ public enum CommandFlags
     /// <summary>May need other nodes at any level, even in a cluster without groups.</summary>
     Routed = 1 << 26,
 
-    /// <summary>Changes users, which the voters confirm above level leader.</summary>
+    /// <summary>Changes users, which the voters confirm above level one.</summary>
     Defines = 1 << 27,
 
     /// <summary>Reads an index in all groups. It may wait, so it runs after its round and not in the draft.</summary>

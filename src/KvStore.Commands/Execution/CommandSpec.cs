@@ -136,6 +136,9 @@ public sealed partial class CommandSpec : CommandShape
     /// <summary>For a write that depends on what it finds only with some options: whether it has one of them.</summary>
     internal Func<RequestArguments, bool>? IsConditional { get; init; }
 
+    /// <summary>Whether a call changes users, although the command lacks <see cref="CommandFlags.Defines"/>.</summary>
+    internal Func<RequestArguments, bool>? DefinesIf { get; init; }
+
     /// <summary>True for a blind delete, which needs the leader for a list, set or stream.</summary>
     internal bool IsDelete { get; init; }
 
@@ -215,7 +218,8 @@ public sealed partial class CommandSpec : CommandShape
             | If(MayUseSeveralKeys, Checks.SeveralKeys)
             | If(HasOwnLevel(), Checks.OwnLevel)
             | If(Has(CommandFlags.Blocking), Checks.Blocking)
-            | If(Has(CommandFlags.Defines) || Role == TransactionRole.Executes, Checks.Definitions);
+            | If(Has(CommandFlags.Defines) || DefinesIf is not null || Role == TransactionRole.Executes,
+                Checks.Definitions);
         MaxQuickArguments = CountQuickArguments();
 
         static Checks If(bool applies, Checks check) => applies ? check : Checks.None;

@@ -73,7 +73,7 @@ public sealed partial class CommandDispatcher
         var spec = context.Spec;
         if (spec.Checks.Has(Checks.Blocking))
             verdict = WorkerDrain.Admit(verdict, ref context);
-        if (spec.Checks.Has(Checks.Definitions) && context.Session.Levels.Write > ConsistencyLevel.Leader)
+        if (spec.Checks.Has(Checks.Definitions))
             verdict = DefinitionChanges.Admit(verdict, ref context);
         if (verdict.Kind != VerdictKind.Run)
             verdict = InvolveOtherNodes(verdict, batch, ref context);

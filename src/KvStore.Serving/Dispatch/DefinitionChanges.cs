@@ -10,20 +10,20 @@ using KvStore.Serving.Sessions;
 namespace KvStore.Serving.Dispatch;
 
 /// <summary>
-/// Above level leader, the voters confirm the definitions twice for a command that changes users: before it
+/// Above level one, the voters confirm the definitions twice for a command that changes users: before it
 /// runs, so that it builds on every acknowledged change, and before its reply leaves.
 /// </summary>
 internal static class DefinitionChanges
 {
-    /// <summary>Passes on the verdict for a command above level leader, unless it must wait for the voters.</summary>
+    /// <summary>Passes on the verdict, unless the command must wait for the voters.</summary>
     public static Verdict Admit(Verdict verdict, ref CommandContext context)
     {
         if (!verdict.Proceeds
             || context.Session is not { Command.DefinesAt: null, Remote: null } session
-            || !Defines(context.Spec, session)
+            || !NeedsVoters(in context) || !Defines(context.Spec, context.Arguments, session)
             || context.Server.Loading || context.Server.WriteRefusal is not null)
             return verdict;
-        var confirmation = context.Replica.Quorum.ConfirmDefinitions(session.Levels.Write);
+        var confirmation = context.Replica.Quorum.ConfirmDefinitions(LevelOf(session));
         return Resume(new(confirmation), ref context) ?? verdict;
     }
 
@@ -62,20 +62,34 @@ internal static class DefinitionChanges
         }
         if (wait.Reply is null)
         {
-            session.Command.DefinesAt = session.Levels.Write;
+            session.Command.DefinesAt = LevelOf(session);
             return null;
         }
         context.Reply.Replay(wait.Reply);
         return Verdict.Answered;
     }
 
-    private static bool Defines(CommandSpec spec, ClientSession session)
+    // A minority must not acknowledge a revocation that the serving nodes know nothing of.
+    private static bool NeedsVoters(ref readonly CommandContext context) => context.Session.PreferredLevels.Write switch
+    {
+        ConsistencyLevel.One => false,
+        ConsistencyLevel.Leader => context.Replica.Leadership.NeedsMajority,
+        _ => true,
+    };
+
+    private static ConsistencyLevel LevelOf(ClientSession session) =>
+        ConsistencyLevels.Stronger(session.Levels.Write, ConsistencyLevel.Quorum);
+
+    private static bool Defines(CommandSpec spec, RequestArguments arguments) =>
+        spec.Has(CommandFlags.Defines) || spec.DefinesIf?.Invoke(arguments) == true;
+
+    private static bool Defines(CommandSpec spec, RequestArguments arguments, ClientSession session)
     {
         if (spec.Role != TransactionRole.Executes || session.Transaction is not { } transaction)
-            return spec.Has(CommandFlags.Defines);
+            return Defines(spec, arguments);
         foreach (ref readonly var queued in transaction.Commands)
         {
-            if (((CommandSpec)queued.Command).Has(CommandFlags.Defines))
+            if (Defines((CommandSpec)queued.Command, transaction.ArgumentsOf(in queued)))
                 return true;
         }
         return false;

@@ -7,6 +7,7 @@ using KvStore.Serving.Forwarding.Caller.Splitting;
 using KvStore.Serving.Forwarding.Links;
 using KvStore.Serving.Pipeline;
 using KvStore.Serving.Pipeline.Blocking;
+using KvStore.Serving.Pipeline.Slices;
 using KvStore.Serving.Pipeline.Waits;
 
 namespace KvStore.Serving.Forwarding;
@@ -94,6 +95,7 @@ public sealed class RemoteExecution
     private readonly IReadBarrier _leaderReads;
     private readonly IReadBarrier _indexReads;
     private readonly BatchLimits _limits;
+    private readonly RemovalRunner _slices;
     private readonly Func<bool> _holdsReads;
     private long _tickedMs;
     private long _lastClient;
@@ -127,7 +129,7 @@ public sealed class RemoteExecution
         _nodeCalls = new(replica.Groups, targets, _outgoing, writer);
         _tracking = new(replica.Groups, tracking, targets, writer);
         _leaderReads = parts.Waits.LeaderReads = new LeaderReads(replica.Groups, _barriers, targets, _retries);
-        (_indexReads, _limits) = (parts.FollowerReads, parts.BatchLimits);
+        (_indexReads, _limits, _slices) = (parts.FollowerReads, parts.BatchLimits, parts.Slices);
         parts.FollowerReads.FlushNeeded = _transport.RequestFlush;
         _holdsReads = () => parts.Waiters.HasOffers || waiters.HasReadyForRound || parts.Removals.Count > 0;
         var plan = new PipelinePlan(replica, placement, admission, parts.Routes, targets);
@@ -220,6 +222,7 @@ public sealed class RemoteExecution
         _repeats.Tick();
         _scatterer.Tick();
         _tracking.Tick();
+        _slices.Tick();
         _retries.WakeAll();
     }
 

@@ -97,7 +97,7 @@ internal sealed class Placement
     /// <summary>Why a script may not call a command; null if it may.</summary>
     public string? RefusalInScript(CommandSpec spec, RequestArguments arguments, ScriptScope script)
     {
-        if (!_groups.IsRouting && !script.IsWatched)
+        if ((!_groups.IsRouting && !script.IsWatched) || spec.Reach == Reach.Catalog)
             return null;
         var scope = Scopes.Of(spec, arguments, script.Session);
         if (scope.IsEmpty)

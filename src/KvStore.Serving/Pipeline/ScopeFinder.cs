@@ -96,7 +96,7 @@ internal sealed class ScopeFinder(
         Reach.Database or Reach.Cursor => OfDatabase(database),
         Reach.Swap =>
             OfDatabase(DatabaseIn(arguments[1], database)).With(OfDatabase(DatabaseIn(arguments[2], database))),
-        Reach.Catalog when spec.KindOf(arguments) != CallKind.Local => OfCatalog(),
+        Reach.Catalog when groups.HasCatalogGroup && spec.KindOf(arguments) != CallKind.Local => OfCatalog(),
         Reach.FirstKey => OfKey(database, arguments[1]),
         Reach.Import when arguments.Count > 3 => OfName(arguments[2]),
         _ => default,

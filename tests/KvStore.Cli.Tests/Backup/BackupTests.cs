@@ -115,9 +115,9 @@ public sealed class BackupTests : IDisposable
     {
         await _kv.RunAsync(_node.Port, "ACL", "SETUSER", "default", "-acl|list");
 
-        (await _kv.RunAsync("backup", _folder, "--at", _node.Port)).ShouldBe(ExitCode.Ok, _kv.Error);
+        (await _kv.RunAsync("backup", _folder, "--at", _node.Port)).ShouldBe(ExitCode.ErrorReply, _kv.Error);
 
-        _kv.Error.ShouldStartWith("kv: warning: the backup has no users: NOPERM");
+        _kv.Error.ShouldStartWith("kv: the backup has no users: NOPERM");
     }
 
     [Fact]

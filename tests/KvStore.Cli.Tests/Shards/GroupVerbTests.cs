@@ -132,7 +132,7 @@ public sealed class GroupVerbTests : IDisposable
     }
 
     [Fact]
-    public async Task A_backup_that_cannot_be_exact_is_made_with_a_warning_unless_it_must_be()
+    public async Task A_backup_that_cannot_be_exact_succeeds_only_if_less_is_accepted()
     {
         await SplitAsync(100);
         for (var i = 0; i < 4; i++)
@@ -141,9 +141,10 @@ public sealed class GroupVerbTests : IDisposable
         _kv.PauseFactor = 30;
         (await RunAsync($"backup {_folder} --exact --timeout 60")).ShouldBe(ExitCode.ErrorReply);
         _kv.Error.ShouldBe("kv: no exact backup can be made now: the node is serving too many backups\n");
-        (await RunAsync($"backup {_folder} --timeout 60 --json")).ShouldBe(ExitCode.Ok, _kv.Error);
+        (await RunAsync($"backup {_folder}/first.kvb --timeout 60")).ShouldBe(ExitCode.ErrorReply);
+        (await RunAsync($"backup {_folder} --timeout 60 --json --allow-partial")).ShouldBe(ExitCode.Ok, _kv.Error);
 
-        _kv.Error.ShouldStartWith("kv: warning: the backup is not exact");
+        _kv.Error.ShouldStartWith("kv: the backup is not exact");
         _kv.Output.ShouldMatch("""^{"keys":100,"bytes":[0-9]+,"exact":false}$""");
     }
 

@@ -33,6 +33,19 @@ public sealed class DefinitionTests : RoundSpec
         Nodes["n3"].Replica.Definitions.Current.ShouldBeSameAs(before);
     }
 
+    [Theory]
+    [InlineData("ACL DELUSER old")]
+    [InlineData("CONFIG SET maxmemory 0 RequirePass secret")]
+    public void By_default_a_minority_acknowledges_no_revocation(string command)
+    {
+        var (client, before) = (Nodes.Connect("n3"), Nodes["n3"].Replica.Definitions.Current);
+        Isolate("n3");
+
+        client.Lines(command).ShouldEndWith(NoQuorum);
+
+        Nodes["n3"].Replica.Definitions.Current.ShouldBeSameAs(before);
+    }
+
     [Fact]
     public void An_operator_can_revoke_a_user_without_a_majority_at_level_one()
     {

@@ -19,7 +19,7 @@ public sealed class SlicedFlushTests
     [Theory]
     [InlineData(0, "one")]
     [InlineData(1, "leader")]
-    public void Other_databases_are_served_during_FLUSHDB_and_a_write_after_its_reply_survives(int gateway, string level)
+    public void Other_databases_are_served_during_FLUSHDB_and_a_later_write_survives(int gateway, string level)
     {
         using var cluster = FilledCluster();
         var client = cluster.Send(gateway, $"CONSISTENCY {level}", "FLUSHDB", "SET k1 new");
@@ -52,6 +52,23 @@ public sealed class SlicedFlushTests
             RunSlice(cluster);
 
         (client.Replies, cluster.Ask(0, "DBSIZE")).ShouldBe((replies, $"{keys}"));
+    }
+
+    [Fact]
+    public void A_linearizable_read_at_a_follower_outwaits_a_long_FLUSHDB()
+    {
+        using var cluster = FilledCluster();
+        cluster.Ask(2, "CONSISTENCY linearizable", "SET other 1").ShouldBe("OK OK");
+        cluster.Send(0, "FLUSHDB");
+        RunSlice(cluster);
+
+        var client = cluster.Send(2, "CONSISTENCY linearizable", "EXISTS k1 k2 k3 k4 k5 k6 k7 k8 k9");
+        cluster.Pass(8_000);
+        while (cluster[0].Removals.HasWork)
+            RunSlice(cluster);
+        cluster.Pass(200);
+
+        client.Replies.ShouldBe("OK 0");
     }
 
     [Fact]

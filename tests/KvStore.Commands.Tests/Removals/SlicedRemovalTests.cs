@@ -131,6 +131,10 @@ public sealed class SlicedRemovalTests : IDisposable
         RunSlice();
         client.Replies.ShouldContain("may have been applied in part: MISCONF");
         _cluster.Ask(0, "LLEN k").ShouldBe($"{Length - Slice}");
+
+        _cluster[0].ServerInfo.WriteRefusal = null;
+        _cluster.Pass(200);
+        _cluster[2].Replica.Leadership.HasPartOfWrite.ShouldBeFalse();
     }
 
     [Fact]

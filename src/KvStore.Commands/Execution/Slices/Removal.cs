@@ -10,9 +10,9 @@ namespace KvStore.Commands.Execution.Slices;
 
 // A very large trim leaves its members to a removal, which writes one slice after each round. Its ranges are bounded by
 // members and not by ranks, and it skips the members that were written after it began. So a writer that cannot be made
-// to wait loses nothing. Admission suspends the other commands on the key. A flush in slices is a removal that locks its
-// database. Followers send their reads to the leader meanwhile (SliceRecord). The write window paces the slices by the
-// peers' acknowledgements.
+// to wait loses nothing. Admission suspends the other commands on the key. A flush in slices is a removal that locks
+// its database. Followers send their reads to the leader meanwhile (SliceRecord). The write window paces the slices by
+// the peers' acknowledgements.
 
 /// <summary>
 /// The deletions that a command has yet to write. They are written in slices, between other turns of the store, whether

@@ -42,9 +42,13 @@ public sealed partial class Leadership
     /// <summary>True if there is a leader, and it is not the only replica.</summary>
     public bool CommitsWithOthers => IsLeading ? _stream.HasPeers : Followed is not null;
 
+    /// <summary>True if this replica alone may acknowledge nothing above level one.</summary>
+    public bool NeedsMajority => UsesTerms && _stream.HasPeers && !_context.Settings.ServesWithoutMajority;
+
     /// <summary>True on a follower that has a part of a write: of one in slices, or from a sync session.</summary>
     public bool HasPartOfWrite => UsesTerms && Followed is { } leader
-        && (_origins.Find(leader)?.HasPart == true || _origins.Find(_peers.Registrations.CommitOrigin)?.HasPart == true);
+        && (_origins.Find(leader) is { HasPart: true }
+            || _origins.Find(_peers.Registrations.CommitOrigin) is { HasPart: true });
 
     /// <summary>Grows whenever this replica's view of the leadership changes.</summary>
     public long Changes => _election.View.Sequence;

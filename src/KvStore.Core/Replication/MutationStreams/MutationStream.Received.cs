@@ -291,13 +291,19 @@ internal sealed partial class MutationStream
     private void ApplyReceipt(in EntryRecord record, Mutations entry, bool isLast)
     {
         context.Clock.Observe(record.WrittenClock);
-        Kept.Take(record);
+        TakeReceipt(record, entry.Origin);
         // The last record of a committed entry may be a decision on the registry, which begins as definitions do.
         var mayBeDecision = isLast && entry.Origin == peers.Registrations.CommitOrigin;
-        if (SliceRecord.Is(record.Value))
-            Origins.Of(entry.Origin).IsSlicing = record.Value.SequenceEqual(SliceRecord.Unfinished);
-        else if (!mayBeDecision && DefinitionRecord.Begins(record.Value))
+        if (!mayBeDecision && DefinitionRecord.Begins(record.Value) && !SliceRecord.Is(record.Value))
             definitions.Commit(DefinitionRecord.Read(record.Value), entry.Sender == context.Identity.Incarnation);
+    }
+
+    private void TakeReceipt(in EntryRecord record, IncarnationId origin)
+    {
+        if (SliceRecord.Is(record.Value))
+            Origins.Of(origin).IsSlicing = record.Value.SequenceEqual(SliceRecord.Unfinished);
+        else
+            Kept.Take(record);
     }
 
     private void ApplyRun(in EntryRecord record)

@@ -23,7 +23,7 @@ internal sealed partial class MutationStream
             progress.NoteWrite(clock = record.WrittenClock);
             contents.RenewalHistory.Note(record);
             if (record.Kind == RecordKind.Receipt)
-                Kept.Take(record);
+                TakeReceipt(record, message.Origin);
             if (!contents.IsCollected(record))
                 contents.Apply(record, out _);
         }

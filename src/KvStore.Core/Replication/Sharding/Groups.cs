@@ -73,6 +73,9 @@ public sealed class Groups
     /// <summary>The name of this replica's group.</summary>
     public string Name => _context.Settings.Group.Name;
 
+    /// <summary>True if one group orders the changes of indexes and libraries.</summary>
+    public bool HasCatalogGroup => _context.UsesTerms;
+
     /// <summary>The newest slot map that this replica knows.</summary>
     public SlotMap Map => _store.Map;
 

@@ -230,9 +230,14 @@ public sealed partial class ClientWrites
     /// <summary>Tells the followers, if this replica leads any, whether a removal in slices is unfinished.</summary>
     public void MarkSlices(bool areUnfinished)
     {
-        if (_context.UsesTerms && _stream.HasPeers && _context.Leader.IsClaimOf(_context.Identity.Incarnation))
-            Queue(EntryRecord.OfReceipt(NextStamp(), areUnfinished ? SliceRecord.Unfinished : SliceRecord.Finished));
+        if (!_context.UsesTerms || !_stream.HasPeers || !_context.Leader.IsClaimOf(_context.Identity.Incarnation))
+            return;
+        Queue(EntryRecord.OfReceipt(NextStamp(), areUnfinished ? SliceRecord.Unfinished : SliceRecord.Finished));
+        HasMarkedUnfinished = areUnfinished;
     }
+
+    /// <summary>What the followers were told last.</summary>
+    public bool HasMarkedUnfinished { get; private set; }
 
     /// <summary>An undo cuts the log between messages, and should keep the writes that came just before.</summary>
     internal void EndMessageBeforeFlush()

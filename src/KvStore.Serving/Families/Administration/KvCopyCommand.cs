@@ -55,7 +55,7 @@ internal static class KvCopyCommand
         reply.Integer((int)page.State);
         var partBytes = KvExportCommand.PartBytes(in context);
         // A command that removes in slices is only half done.
-        if (page.Cut is { } cut && context.Removals.Count == 0)
+        if (page.Cut is { } cut && context.Removals.Count == 0 && !context.Replica.Leadership.HasPartOfWrite)
             reply.Bulk((cut with { LongestBytes = Math.Min(cut.LongestBytes, partBytes) }).Encode());
         else
             reply.Bulk("");

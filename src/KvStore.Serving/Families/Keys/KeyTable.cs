@@ -109,7 +109,7 @@ internal static class KeyTable
             Categories = ["keyspace"],
             Syntax = "[ASYNC | SYNC]",
             Summary = "Remove all keys from the current database",
-            Difference = "Beside over 10,000 entries in other databases, clients may see a part of the keys meanwhile.",
+            Difference = "May run [in slices](differences.md#long-commands).",
             Complexity = "O(N) where N is the number of keys in all databases",
         },
         new(WholeGroup, "swapdb", 3, Write | Fast | Dangerous, NoKey, SwapCommand.Swap)

@@ -3,6 +3,7 @@ using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Users;
 using KvStore.Commands.Views.Settings;
+using KvStore.Protocol.Resp;
 using KvStore.Serving.Pipeline;
 
 namespace KvStore.Serving.Families.Server;
@@ -14,6 +15,17 @@ namespace KvStore.Serving.Families.Server;
 internal static class RequiredPassword
 {
     public const string Name = "requirepass";
+
+    /// <summary>Whether a call of CONFIG SET names it.</summary>
+    public static bool IsSetBy(RequestArguments arguments)
+    {
+        for (var i = 2; i < arguments.Count; i += 2)
+        {
+            if (Ascii.EqualsIgnoreCase(arguments[i], Name))
+                return true;
+        }
+        return false;
+    }
 
     /// <summary>A setting whose commit stores the user; null if the command is suspended or refused.</summary>
     /// <param name="context">The call.</param>

@@ -150,6 +150,7 @@ internal static class ServerTable
         {
             Traits = CommandTraits.NeedsStoredUsers | CommandTraits.Audited,
             IsSecret = Secrets.IsValueOfSetting,
+            DefinesIf = RequiredPassword.IsSetBy,
             Syntax = "setting value [setting value ...]",
             Summary = "Change settings",
             Since = "2.0.0",

@@ -1,5 +1,8 @@
 using KvStore.Core.Flow;
 using KvStore.Core.Replication.Consistency;
+using KvStore.Protocol.Resp;
+using KvStore.Serving.Pipeline;
+using KvStore.Serving.Pipeline.Slices;
 using KvStore.Serving.Pipeline.Waits;
 using KvStore.Serving.Sessions;
 
@@ -11,6 +14,7 @@ internal sealed partial class Rounds
     private readonly BatchLimits _limits;
     private readonly ReadyQueue _ready;
     private readonly ColdKeys _cold;
+    private readonly RemovalQueue _removals;
 
     private bool TryPark(RemoteSession remote)
     {
@@ -18,13 +22,23 @@ internal sealed partial class Rounds
         var turn = session.Wait is Claim { HasTurn: true } claim ? claim : null;
         if (session.Wait is not { IsOver: false })
         {
-            var wait = _limits.Find(remote.Commands, session, turn) ?? _cold.ForRound(remote.Commands, session);
+            var wait = _limits.Find(remote.Commands, session, turn) ?? ForRemoval(remote.Commands, session)
+                ?? _cold.ForRound(remote.Commands, session);
             if (wait is null || !HasVoters(remote))
                 return false;
             session.WaitFor(wait);
         }
         _ready.Park(session, remote.Continue);
         return true;
+    }
+
+    // A later command of the request is handed back, and then is the first.
+    private Wait? ForRemoval(CommandBatch batch, ClientSession session)
+    {
+        if (_removals.Count == 0 || batch.Next >= batch.Count || batch.SpecAt(batch.Next) is not { } spec)
+            return null;
+        var arguments = batch.ArgumentsOf(in batch[batch.Next]);
+        return spec.Accepts(arguments.Count) ? _removals.Locking(spec, arguments, session)?.Lock : null;
     }
 
     // Such a request waits for the voters instead, and times out. Nor may it keep a grant from other writers.

@@ -55,6 +55,7 @@ internal sealed partial class Rounds
         _sequencer = replica.Quorum.Sequencer;
         _draft = new(replica, _sequencer, running, execute, parts.Budget);
         (_limits, _ready, _cold) = (parts.BatchLimits, parts.Ready, parts.Waits.ColdKeys);
+        _removals = parts.Removals;
     }
 
     /// <summary>True if the last round had several requests, whose clients may be about to send their next.</summary>

@@ -25,6 +25,8 @@ internal interface IRouteFacts
 
     bool IsLeading { get; }
 
+    bool UsesTerms { get; }
+
     bool IsLoading { get; }
 
     /// <summary>True while this node cannot write its log.</summary>

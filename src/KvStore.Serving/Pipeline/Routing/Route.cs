@@ -67,13 +67,16 @@ internal readonly partial record struct Route(Destination Destination, Consisten
             return ConsistencyLevel.Leader;
         var kind = call.Kind;
         var level = LevelsNow(call).Of(kind);
-        // The catalog also spreads by gossip, which no successor can take back. So a change is committed first.
-        if (kind == CallKind.CatalogChange && level == ConsistencyLevel.Leader && call.CommitsWithOthers())
-            return ConsistencyLevel.Quorum;
+        if (kind == CallKind.CatalogChange && level == ConsistencyLevel.Leader)
+            return call.UsesTerms ? LevelOfCatalogChange(call) : CatalogLevelWithoutTerms(call);
         if (level != ConsistencyLevel.One)
             return level;
         return NeedsLeaderAtLevelOne(call) ? ConsistencyLevel.Leader : ConsistencyLevel.One;
     }
+
+    // The catalog also spreads by gossip, which no successor can take back. So a change is committed first.
+    private static ConsistencyLevel LevelOfCatalogChange<T>(T call)
+        where T : IRouteFacts => call.CommitsWithOthers() ? ConsistencyLevel.Quorum : ConsistencyLevel.Leader;
 
     private static Destination DestinationAt<T>(ConsistencyLevel level, T call)
         where T : IRouteFacts
@@ -87,7 +90,7 @@ internal readonly partial record struct Route(Destination Destination, Consisten
         if (call is { IsLoading: true, IsForwarded: false })
             return Destination.Here;
         if (level > ConsistencyLevel.Leader)
-            return call.MayUseReadIndex() ? Destination.AfterReadIndex : Destination.Round;
+            return call.MayUseReadIndex() && !call.MaySeePart() ? Destination.AfterReadIndex : Destination.Round;
         return call.IsLeading ? Destination.Here : DestinationFromFollower(call);
     }
 

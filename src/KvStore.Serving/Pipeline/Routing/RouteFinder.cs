@@ -148,6 +148,8 @@ internal sealed partial class RouteFinder(
 
         public bool IsLeading => node._replica.Leadership.IsLeading;
 
+        public bool UsesTerms => node._replica.Leadership.UsesTerms;
+
         public bool IsLoading => node.Server.Loading;
 
         public bool RefusesWrites => node.Server.WriteRefusal is not null;

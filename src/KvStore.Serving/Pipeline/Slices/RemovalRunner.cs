@@ -52,6 +52,16 @@ public sealed class RemovalRunner
             Run(_removals.Take());
     }
 
+    /// <summary>Lets the followers read again after a removal that was interrupted.</summary>
+    internal void Tick()
+    {
+        var writes = _replica.Writes;
+        if (!writes.HasMarkedUnfinished || HasWork)
+            return;
+        if (_server is { Loading: false, WriteRefusal: null } && writes.MayStamp)
+            writes.MarkSlices(areUnfinished: false);
+    }
+
     /// <summary>Answers the command that began a removal, or suspends it again.</summary>
     internal static Verdict Resume(Removal removal, ref CommandContext context)
     {
