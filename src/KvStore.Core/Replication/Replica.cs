@@ -241,6 +241,8 @@ public sealed partial class Replica : IDisposable
         // First, so that no status repeats a claim from before a pause.
         Leadership.Tick(hasPaused);
         _status.SendIfDue();
+        foreach (var chunk in _repairs.Receiver.TakeEarly())
+            Repair(chunk);
         _repairs.Receiver.Check();
         Upgrades.FollowPeers();
         _contents.LoadLimit.Tick(_peers);

@@ -9,6 +9,9 @@ internal sealed class SyncRange
 {
     private MarkerWait _marker;
 
+    /// <summary>The parts of one answer that has overtaken the leader's mutations.</summary>
+    public List<TransferChunk> Early { get; set; } = [];
+
     /// <summary>Asks for digests; else for entries.</summary>
     public bool IsComparing { get; set; }
 

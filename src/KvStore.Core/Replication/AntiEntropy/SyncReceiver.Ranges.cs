@@ -22,6 +22,7 @@ internal sealed partial class SyncReceiver
             return;
         }
         range.Part = 0;
+        range.Early.Clear();
         range.IsPausing = false;
         range.Marker = default;
         range.UntilMs = context.ElapsedMs + context.Settings.RequestTimeoutMs;
@@ -146,7 +147,9 @@ internal sealed partial class SyncReceiver
         // A part of a chunk that was asked for twice, or one whose predecessor was lost: the time-out asks again.
         var range = session.Ranges.Find(
             r => !r.IsComparing && !r.IsPausing && r.Cursor == chunk.Cursor && r.Step == chunk.Step);
-        if (range is null || chunk.Part != range.Part || (chunk.Part > 0 && chunk.Answer != range.Answer))
+        if (range is null || TryKeepEarly(session, range, chunk))
+            return;
+        if (chunk.Part != range.Part || (chunk.Part > 0 && chunk.Answer != range.Answer))
             return;
         if (!MayMerge(session, chunk.Registry, chunk.Vector, chunk.Collected, chunk.CollectedClock))
             return;
