@@ -47,6 +47,7 @@ public sealed class LayerTests
         ["KvStore.AkkaCoordination"] = ["KvStore.Client"],
         ["KvStore.AkkaHosting"] = ["KvStore.Hosting"],
         ["KvStore.AkkaPersistence"] = ["KvStore.Client"],
+        ["KvStore.DataProtection"] = ["KvStore.Client"],
         ["KvStore.Aspire"] = ["KvStore.Hosting"],
         ["KvStore.Simulator"] =
             ["KvStore.Engine.Embedded", "KvStore.Client", "KvStore.Core.TestKit", "KvStore.Node.Simulated"],

@@ -5,7 +5,7 @@ public sealed class ReleasedApiTests
     private static readonly string[] Packages =
     [
         "KvStore.Hosting", "KvStore.AkkaHosting", "KvStore.Aspire", "KvStore.Testing", "KvStore.AkkaCoordination",
-        "KvStore.AkkaPersistence",
+        "KvStore.AkkaPersistence", "KvStore.DataProtection",
     ];
 
     [Fact]

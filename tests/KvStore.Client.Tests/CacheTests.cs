@@ -9,8 +9,10 @@ public sealed class CacheTests : IAsyncLifetime
     private readonly VirtualTime _time = new();
     private readonly FakeNode _node;
     private readonly ServiceProvider _services;
-    private string _value = "";
+    private string[] _hash = [];
+    private List<string>? _queued;
     private long _leftMs;
+    private bool _isString;
     private string? _refusal;
 
     public CacheTests()
@@ -30,16 +32,16 @@ public sealed class CacheTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(600, null, "PX 660000")]
-    [InlineData(600, 300, "PX 300000")]
-    [InlineData(null, 300, "PX 300000")]
+    [InlineData(600, null, "660000")]
+    [InlineData(600, 300, "300000")]
+    [InlineData(null, 300, "300000")]
     [InlineData(null, null, "")]
     public async Task An_entry_lives_for_the_lesser_of_its_times(int? sliding, int? absolute, string expiry)
     {
         await SetAsync(sliding, absolute);
-        var command = _node.Received.Single();
-        command.ShouldStartWith("SET cache:key ");
-        command.ShouldEndWith("content" + (expiry.Length > 0 ? " " + expiry : ""));
+        string[] expire = expiry.Length > 0 ? [$"PEXPIRE cache:key {expiry}"] : [];
+        _node.Received.ShouldBe(["MULTI", "DEL cache:key", string.Join(' ', _hash), .. expire, "EXEC"]);
+        _hash.ShouldContain("content");
     }
 
     [Fact]
@@ -88,7 +90,9 @@ public sealed class CacheTests : IAsyncLifetime
     {
         await SetAsync(sliding: 600, absolute: null);
         (_leftMs, _refusal) = (1, "-NOPERM this user has no permissions to run the 'pexpire' command\r\n");
-        (await Should.ThrowAsync<KvErrorException>(() => Cache.GetStringAsync("key"))).Code.ShouldBe("NOPERM");
+        var error = await Should.ThrowAsync<KvErrorException>(() => Cache.GetStringAsync("key"));
+        error.Code.ShouldBe("NOPERM");
+        error.Message.ShouldContain("+hmget +get +pttl +multi +exec +del +hset +pexpire");
         _node.Received[^1].ShouldBe("PEXPIRE cache:key 660000 GT");
     }
 
@@ -100,6 +104,15 @@ public sealed class CacheTests : IAsyncLifetime
         // A short step, because the connection's timeouts run on this clock too.
         _time.Advance(TimeSpan.FromSeconds(1));
         (await Cache.GetStringAsync("key")).ShouldBeNull();
+    }
+
+    [Fact]
+    public async Task A_string_that_becomes_a_hash_during_a_read_is_read_as_the_hash()
+    {
+        await SetAsync(sliding: null, absolute: null);
+        _isString = true;
+        (await Cache.GetStringAsync("key")).ShouldBe("content");
+        _node.Received.ShouldContain("GET cache:key");
     }
 
     private ServiceProvider ServicesAt(KvConsistency? level) => new ServiceCollection()
@@ -120,15 +133,30 @@ public sealed class CacheTests : IAsyncLifetime
     private string Answer(string request)
     {
         var words = request.Split(' ');
-        if (words[0] == "SET")
-            _value = request["SET cache:key ".Length..].Split(" PX ")[0];
+        if (words[0] == "HSET")
+            _hash = words;
+        if (words[0] is "MULTI" or "EXEC" || _queued is not null)
+            return AnswerInTransaction(request);
+        _isString &= words[0] != "GET";
         return words[0] switch
         {
             "PEXPIRE" when _refusal is not null => _refusal,
-            "SET" => "+OK\r\n",
-            "GET" => $"${_value.Length}\r\n{_value}\r\n",
+            "HMGET" when !_isString => $"*{words.Length - 2}\r\n{string.Concat(words[2..].Select(FieldOf))}",
+            "HMGET" or "GET" => "-WRONGTYPE Operation against a key holding the wrong kind of value\r\n",
             "PTTL" => $":{_leftMs}\r\n",
             _ => ":1\r\n",
         };
     }
+
+    private string AnswerInTransaction(string request)
+    {
+        var queued = _queued;
+        _queued = request == "EXEC" ? null : queued is null ? [] : [.. queued, ":1\r\n"];
+        return queued is null ? "+OK\r\n"
+            : request == "EXEC" ? $"*{queued.Count}\r\n{string.Concat(queued)}"
+            : "+QUEUED\r\n";
+    }
+
+    private string FieldOf(string name) =>
+        Array.IndexOf(_hash, name) is >= 0 and var at ? $"${_hash[at + 1].Length}\r\n{_hash[at + 1]}\r\n" : "_\r\n";
 }

@@ -50,7 +50,9 @@ public static class KvStoreServices
     /// <c>AddKvStoreClient</c>.
     /// </summary>
     /// <param name="services">The services.</param>
-    /// <param name="prefix">What its keys begin with, so that they meet no others.</param>
+    /// <param name="prefix">
+    /// The start of its keys. With the <c>InstanceName</c> of Microsoft's Redis cache, the two share their entries.
+    /// </param>
     public static IServiceCollection AddKvStoreCache(this IServiceCollection services, string prefix = "cache:")
     {
         ArgumentNullException.ThrowIfNull(services);

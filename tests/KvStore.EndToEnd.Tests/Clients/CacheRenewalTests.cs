@@ -61,7 +61,8 @@ public sealed class CacheRenewalTests(SharedCluster cluster)
     public async Task A_user_with_the_documented_commands_sets_renews_and_removes(KvConsistency level)
     {
         await using var admin = new KvClient(cluster.Endpoints[0]);
-        var rules = "on >secret ~cache:* +ping +get +pttl +set +del +pexpire +consistency".Split(' ');
+        var rules = "on >secret ~cache:* +ping +hmget +get +pttl +multi +exec +del +hset +pexpire +consistency"
+            .Split(' ');
         await admin.ExecuteAsync(["ACL", "SETUSER", _key, .. rules.Select(static rule => (KvValue)rule)]);
         await using var reader = Application(
             0, options => (options.User, options.Password, options.Consistency) = (_key, "secret", level));
@@ -100,7 +101,7 @@ public sealed class CacheRenewalTests(SharedCluster cluster)
     {
         await Cache(services).SetStringAsync(_key, "old", Sliding);
         var client = services.GetRequiredService<KvClient>();
-        await client.SetAsync("cache:" + _key, await client.GetAsync("cache:" + _key), TimeSpan.FromHours(1));
+        await client.ExpireAsync("cache:" + _key, TimeSpan.FromHours(1));
     }
 
     private ServiceProvider Application(int node, Action<KvClientOptions> configure) => new ServiceCollection()
