@@ -18,7 +18,7 @@ internal sealed class KvStoreJournal : AsyncWriteJournal
     public KvStoreJournal(Config config)
     {
         _store = new Store(Context.System, config);
-        _events = new EventTable(_store);
+        _events = new EventTable(_store) { AllowsLateStart = config.GetBoolean(EventTable.LateStartSetting) };
     }
 
     public override Task<long> ReadHighestSequenceNrAsync(

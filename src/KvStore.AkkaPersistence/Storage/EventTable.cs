@@ -9,8 +9,13 @@ namespace KvStore.AkkaPersistence;
 /// </summary>
 internal sealed class EventTable(Store store)
 {
+    /// <summary>The setting that lets the journal of an id start above event 1.</summary>
+    public const string LateStartSetting = "start-from-snapshots";
+
     private readonly KeyLayout _keys = store.Keys;
     private readonly RecentIds _seenWithEvents = new();
+
+    public bool AllowsLateStart { get; init; }
 
     public async Task<long> ReadHighestAsync(string id, CancellationToken cancellation)
     {
@@ -74,7 +79,8 @@ internal sealed class EventTable(Store store)
         }
     }
 
-    // A journal may start above 1, since an actor can recover from a snapshot alone.
+    // Deleting events keeps the highest number. So an actor is ahead of an empty journal only after a loss, or if it
+    // has recovered from the snapshot of another journal.
     private void CheckLateStart(string id, long first)
     {
         if (_seenWithEvents.Contains(id))
@@ -82,6 +88,13 @@ internal sealed class EventTable(Store store)
             throw new InvalidOperationException(
                 $"Event {first} of '{id}' was refused, because the store has lost the earlier events. "
                 + "It may have been flushed, or restarted without its data.");
+        }
+        if (!AllowsLateStart)
+        {
+            throw new InvalidOperationException(
+                $"Event {first} of '{id}' was refused, because the store has lost the earlier events, or never had "
+                + "them. Restore the journal, or if the actor's snapshot covers them all, set "
+                + $"akka.persistence.journal.kvstore.{LateStartSetting} = on.");
         }
         store.Log.Warning(
             "The journal of '{0}' starts at event {1}. Earlier events are lost, unless a snapshot covers them.",

@@ -26,15 +26,18 @@ public sealed class JournalFaultSpecs(JournalCluster shared)
     }
 
     [Fact]
-    public async Task A_write_to_a_lost_journal_is_refused_by_those_who_saw_it_and_otherwise_warns()
+    public async Task A_write_to_a_lost_journal_is_refused_unless_it_is_meant_to_start_from_snapshots()
     {
-        using JournalKit writer = new(_kv, "gone:"), reader = new(_kv, "gone:"), fresh = new(_kv, "gone:");
+        const string late = "start-from-snapshots = on";
+        using JournalKit writer = new(_kv, "gone:", late), reader = new(_kv, "gone:", late);
+        using JournalKit restarted = new(_kv, "gone:"), fresh = new(_kv, "gone:", late);
         await writer.WriteAsync("a", 1, "x");
         await reader.ShouldRecoverAsync("a", 1, "x");
         await _kv.ExecuteAsync("DEL", "gone:{a}:events", "gone:ids");
 
         (await writer.TryWriteAsync(Atomic("a", "w", 2, "y"))).ShouldContain("has lost");
         (await reader.TryWriteAsync(Atomic("a", "w", 2, "y"))).ShouldContain("has lost");
+        (await restarted.TryWriteAsync(Atomic("a", "w", 2, "y"))).ShouldContain(late);
         await fresh.EventFilter.Warning(contains: "starts at event 2")
             .ExpectOneAsync(() => fresh.WriteAsync("a", 2, "y"));
     }

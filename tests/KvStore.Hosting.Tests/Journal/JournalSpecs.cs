@@ -144,7 +144,7 @@ public sealed class JournalSpecs(JournalCluster shared)
     [Fact]
     public async Task Live_queries_deliver_later_writes()
     {
-        using var kit = new JournalKit(_kv, "live:");
+        using var kit = new JournalKit(_kv, "live:", "start-from-snapshots = on");
         var byId = kit.EventsAsync(kit.Queries.EventsByPersistenceId("a", 2, 3));
         var byTag = kit.EventsAsync(kit.Queries.EventsByTag("t").Take(2));
         var ids = kit.ListAsync(kit.Queries.PersistenceIds().Take(2));
