@@ -113,7 +113,7 @@ public sealed class RemoteExecution
         parts.Memory.LinkBytes = () => _incoming.BacklogBytes;
         _outgoing = new(replica, _transport, _nodes);
 
-        var reads = new LocalTracking(tracking);
+        var reads = new LocalTracking(tracking, replica);
         var writer = new RequestWriter(replica, _transport, reads, parts.Routes, parts.Views.Time);
         var targets = new Targets(
             replica, parts.Routes, _nodes, _outgoing,

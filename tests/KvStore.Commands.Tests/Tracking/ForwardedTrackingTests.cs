@@ -100,6 +100,27 @@ public sealed class ForwardedTrackingTests : IDisposable
         (Send("EVAL PING 1 k", "GET k") + Pushes()).ShouldContain(TrackingFixture.Invalidate("k"));
     }
 
+    [Theory]
+    [InlineData("CLIENT TRACKING ON", "GET k", "SET k fresh PX 2000")]
+    [InlineData("CLIENT TRACKING ON BCAST PREFIX k", "GET k", "SET k fresh PX 2000")]
+    [InlineData("CLIENT TRACKING ON", "HGET k f", "HSET k f fresh", "PEXPIRE k 2000")]
+    [InlineData("CLIENT TRACKING ON", "HGET k f", "HSET k f fresh g 1", "HPEXPIRE k 2000 FIELDS 1 f")]
+    public void A_value_that_has_expired_here_but_not_on_the_leader_is_invalidated_after_its_reply(
+        string tracking, string read, params string[] writes)
+    {
+        _nodes.Lines(_nodes.Leader, writes);
+        _nodes.Cluster.AheadMs[_nodes.Follower.Replica] = 3_000;
+        _nodes.Cluster.Run(1_000);
+        _nodes.Exchange();
+        Send(tracking);
+
+        var replies = Send("MULTI", read, "INCR n", "EXEC");
+
+        replies.ShouldContain("fresh");
+        replies.ShouldNotContain("invalidate");
+        Pushes().ShouldBe(TrackingFixture.Invalidate("k"));
+    }
+
     [Fact]
     public void A_message_that_arrives_during_a_forwarded_script_follows_its_reply()
     {

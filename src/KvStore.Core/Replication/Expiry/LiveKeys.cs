@@ -33,6 +33,9 @@ public sealed class LiveKeys
     public bool HasExpired(ReadOnlySpan<byte> key) =>
         (!Exists(key) && _keyspace.HasLapsed(key)) || _keyspace.HasMissingFields(key);
 
+    /// <inheritdoc cref="Keyspace.HasLapsed"/>
+    public bool HasLapsed(ReadOnlySpan<byte> name) => _keyspace.HasLapsed(name);
+
     /// <inheritdoc cref="Keyspace.RuleOf"/>
     public ExpiryRule RuleOf(ReadOnlySpan<byte> name) => _keyspace.RuleOf(name);
 

@@ -1,5 +1,7 @@
 using KvStore.Commands.Execution;
 using KvStore.Core.Memory;
+using KvStore.Core.Replication;
+using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 using KvStore.Serving.Pipeline;
 using KvStore.Serving.Pipeline.Tracking;
@@ -11,8 +13,10 @@ namespace KvStore.Serving.Forwarding.Caller;
 /// CLIENT TRACKING for reads on another node of this group. This node gets the same writes, so it tracks the keys
 /// itself. It cannot know the keys of a script, so the callee tracks the requests that have one.
 /// </summary>
-internal sealed class LocalTracking(ClientTracking tracking)
+internal sealed class LocalTracking(ClientTracking tracking, Replica replica)
 {
+    private byte[] _name = [];
+
     /// <summary>
     /// Holds the invalidations that a request to the leader may cause, if NOLOOP must drop them or if its command may
     /// block. Those of other requests wait in the connection's queue.
@@ -38,10 +42,15 @@ internal sealed class LocalTracking(ClientTracking tracking)
         var session = handle.Client.Session;
         if (spec.FlushesSelected)
             tracking.OnFlushing(session);
-        if (session.Tracking is not { TracksReads: true } reader)
+        if (session.Tracking is not { } reader)
             return;
         foreach (var key in KeysOf(spec, arguments))
         {
+            // The leader's clock may be behind, so that it returns a value whose expiry this node has already reported.
+            if (MayCache(reader, key) && HasLapsed(new(session.Database, key)))
+                tracking.Invalidate(reader, [key]);
+            if (!reader.TracksReads)
+                continue;
             tracking.Remember(reader, key);
             handle.Held?.HasReads = true;
         }
@@ -57,6 +66,12 @@ internal sealed class LocalTracking(ClientTracking tracking)
         else if (KeysOf(spec, arguments) is { Count: > 0 } keys)
             tracking.Invalidate(reader, keys);
     }
+
+    private static bool MayCache(TrackingState reader, byte[] key) => reader.Mode == TrackingMode.Broadcast
+        ? reader.Prefixes.Count == 0 || reader.Prefixes.Exists(prefix => key.AsSpan().StartsWith(prefix))
+        : reader.TracksReads;
+
+    private bool HasLapsed(StorageKey key) => replica.Data.Live.HasLapsed(key.In(ref _name));
 
     private static List<byte[]> KeysOf(CommandSpec spec, RequestArguments arguments)
     {
