@@ -51,10 +51,13 @@ internal sealed class RebalanceCommand(CommandLine line, Terminal terminal)
         var proposal = new PinProposal(line, terminal);
         if (line.Data.Flags.Contains("--pin"))
             status = await proposal.AcceptAsync(connection) ?? status;
+        var pinned = await PinnedKeys.CountAsync(connection, terminal, status);
         var plan = await connection.AskAsync(["KVSHARDS", "PLAN", .. DrainWords]);
         if (plan.Number("changes") == 0)
             return Finish(status, isCleaningUp ? Done(status) : NothingToDo(plan));
         await proposal.WarnAsync(connection);
+        if (pinned.WarningFor(plan) is { } warning)
+            terminal.WriteError(warning);
         if (await StartAsync(connection, plan) is not { } started)
             return ExitCode.ErrorReply;
         var slots = started.Field("moves").Items.Sum(static move => move.Number("slots"));

@@ -125,6 +125,19 @@ public sealed class PinTests : IDisposable
     }
 
     [Fact]
+    public async Task A_rebalance_says_before_it_asks_that_a_new_pin_leaves_no_keys_to_move()
+    {
+        await SucceedAsync("MSETNX k1 1 other 2");
+        _kv.Typed = "n";
+
+        (await RunAsync("rebalance --pin")).ShouldBe(ExitCode.ErrorReply);
+
+        _kv.Error.ShouldContain("nothing is gained: 100 of 100 keys are pinned");
+        _kv.Output.ShouldContain("about 0 keys");
+        _cluster["g2-1"].Replica.Groups.Owned.Unpinned.Count.ShouldBe(0);
+    }
+
+    [Fact]
     public async Task A_plan_is_made_again_if_a_pin_has_grown_before_its_start()
     {
         await SucceedAsync("shards pin k");
