@@ -16,11 +16,13 @@ internal sealed class NodeConnection : IDisposable
     private const int MostMessages = 1000;
 
     private readonly Channel<Reply> _messages = Channel.CreateBounded<Reply>(MostMessages);
+    private readonly TlsProbe _tls;
     private TimeSpan _timeout;
     private KvConnection? _connection;
     private volatile bool _takesMessages;
+    private volatile bool _hasReplied;
 
-    private NodeConnection(TimeSpan timeout) => _timeout = timeout;
+    private NodeConnection(Endpoint endpoint, TimeSpan timeout) => (_timeout, _tls) = (timeout, new(endpoint));
 
     /// <summary>The address that answered, for the prompt.</summary>
     public string Address => Connection.Address;
@@ -31,7 +33,7 @@ internal sealed class NodeConnection : IDisposable
     /// <exception cref="NoConnectionException">None did in time.</exception>
     public static async Task<NodeConnection> OpenAsync(Endpoint endpoint, TimeSpan timeout)
     {
-        var node = new NodeConnection(timeout);
+        var node = new NodeConnection(endpoint, timeout);
         try
         {
             node._connection = await KvConnection.OpenAsync(
@@ -39,7 +41,10 @@ internal sealed class NodeConnection : IDisposable
         }
         catch (KvConnectionException error)
         {
-            throw new NoConnectionException(error.Message);
+            // .NET has only these words for an answer that is not TLS.
+            throw new NoConnectionException(error.Message.Contains("corrupted frame", StringComparison.Ordinal)
+                ? $"{endpoint} does not answer in TLS; name its TLS port, or connect without TLS"
+                : error.Message);
         }
         _ = node.EndMessagesAsync();
         if (endpoint.Access.Password is not null)
@@ -84,14 +89,19 @@ internal sealed class NodeConnection : IDisposable
         var timeout = blocksFor == Timeout.InfiniteTimeSpan ? blocksFor : _timeout + blocksFor + moreTime;
         try
         {
-            return await Connection.ExecuteAsync(words).WaitAsync(timeout);
+            var reply = await Connection.ExecuteAsync(words).WaitAsync(timeout);
+            _hasReplied = true;
+            return reply;
         }
         catch (KvErrorException error)
         {
+            _hasReplied = true;
             return error.Reply;
         }
         catch (KvException error)
         {
+            if (!_hasReplied && await _tls.IsMissingAsync())
+                throw new NoConnectionException($"{Connection.Endpoint} expects TLS; add --tls, or use rediss://");
             throw new NoConnectionException(error.Message);
         }
         catch (TimeoutException)
