@@ -29,7 +29,7 @@ public sealed class BackupReader : IDisposable
             throw new BackupException(
                 isFile ? $"there is no file {path}" : $"there is no {BackupFormat.FileName} in {path}");
         }
-        _file = new FileStream(FileName, FileMode.Open, FileAccess.Read, FileShare.Read, bufferSize: 1 << 16);
+        _file = InputFile.Open(FileName);
     }
 
     internal BackupReader(FileStream file, string name) => (_file, FileName) = (file, name);

@@ -87,6 +87,11 @@ internal static class KvCommand
             terminal.WriteError($"kv: {error.Message}");
             return ExitCode.ErrorReply;
         }
+        catch (OutOfMemoryException)
+        {
+            terminal.WriteError("kv: out of memory; a line or a value is too large for the memory that kv may use");
+            return ExitCode.ErrorReply;
+        }
     }
 
     private static string Version =>

@@ -96,6 +96,9 @@ public sealed class KeyPublisher
     /// <summary>The largest <see cref="StagedKey.Cost"/> that is published at once.</summary>
     public long StageBytes { get; private set; }
 
+    /// <summary>Differs between two marks if a group has taken a write meanwhile. Nodes of 0.8.0 do not tell.</summary>
+    public string LatestWrites { get; private set; } = "";
+
     /// <summary>Marks the moment for <see cref="PublishIf.Unchanged"/>, and asks for the limits.</summary>
     /// <param name="send">Reaches any node.</param>
     /// <param name="time">Times the pauses between attempts.</param>
@@ -125,6 +128,8 @@ public sealed class KeyPublisher
         if (reply.Items.Count == 0 || reply.Items.Any(static group => group.Items.Count < 3))
             throw new InvalidReplyException("the node's answer to KVDATA MARK is malformed");
         _marks = [.. reply.Items.Select(static group => group.Items[0].Bytes.ToArray())];
+        LatestWrites = string.Join(
+            ' ', reply.Items.Select(static g => $"{g.Items.ElementAtOrDefault(4)}").Order(StringComparer.Ordinal));
         StageBytes = reply.Items.Min(static group => group.Items[1].Integer);
         _pieceBytes = (int)Math.Clamp(reply.Items.Min(static group => group.Items[2].Integer), 1, BytesAtOnce);
     }

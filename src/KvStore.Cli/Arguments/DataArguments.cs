@@ -48,7 +48,7 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
         },
         ["export"] = new(
             0, 1, "[FILE]", ["--with-json"], ["--with-modules"], ["--no-functions"], ["--follow", "--finish"],
-            ["--force"], ["--replace"])
+            ["--force"], ["--replace"], [AllowPartial])
         {
             Options = ["--match", "--db", "--format", "--for"],
         },
@@ -121,6 +121,9 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
             : Verbs[verb];
         if (words.Count < syntax.Least)
             throw new UsageException($"{verb} takes {syntax.Takes}");
+        // As from a shell variable that is not set.
+        if (verb is "backup" or "restore" or "import" or "export" or "history" && words.Any(string.IsNullOrEmpty))
+            throw new UsageException($"{verb} was given an empty name");
         if (words.Count > syntax.Most)
         {
             // A word after a URL may be its password, or the rest of one that has a space.

@@ -52,8 +52,9 @@ internal static class HelpText
                                            here and in restore, DIR may be s3://BUCKET/PREFIX
             --data-only                    leave out the users, and the cluster's settings from CONFIG SET
             --users, --settings            fail instead of warning if those cannot be read
-            --allow-partial                exit with 0 if it may be stale. So does restore if it has skipped keys,
-                                           verify without an absent node, and import --finish without a comparison
+            --allow-partial                exit with 0 if it may be stale. So do restore, import and export if they
+                                           have skipped data, verify without an absent node, and import --finish
+                                           without a comparison
             --exact                        fail instead of warning if the backup cannot be of one moment
           backup --check DIR|FILE.kvb      verify a backup, without a node
           restore DIR|FILE.kvb [MODE]      check a backup, then write its keys. A non-empty database needs a MODE:
@@ -88,6 +89,7 @@ internal static class HelpText
                                            a file of commands runs as in redis-cli, and may overwrite keys
             --replace                      overwrite existing keys
             --dry-run                      check and count, but write nothing
+            --allow-partial                skip the lines of commands whose quotes are not closed
             --db N                         put all keys into this database
             --format NAME                  rdb, aof, jsonl, csv or commands, if the file does not show it
             --encoding NAME                of a text file without a BOM that is not UTF-8, such as windows-1252

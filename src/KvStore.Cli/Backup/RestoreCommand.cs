@@ -41,6 +41,7 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
         var pins = await new RestoreCheck(line, terminal, _progress, CheckMode).RunAsync(connection, plan, nowMs);
         if (_onlyMissing && publisher.Obstacle is { } obstacle)
             throw new FailedException($"nothing was changed: --missing needs KVDATA PUBLISH: {obstacle}");
+        RequirePublishing(publisher, line.Data);
         var mode = _onlyNewer ? RestoreMode.Newer : _merges ? RestoreMode.Merge : RestoreMode.Missing;
         var restorer = new Restorer(plan, nowMs, mode) { Overwrites = line.Data.Flags.Contains("--overwrite") };
         var howToResume = HowToResume(publisher);
@@ -48,14 +49,7 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
         try
         {
             if (_replaces)
-            {
-                // In cluster mode FLUSHALL would cover one group.
-                await connection.SendAsync("KVCLUSTER", "FORWARD");
-                if (await connection.SendAsync("FLUSHALL", "KEEPINDEXES") is { IsError: true } refusal)
-                    throw new RefusedException(refusal);
-                // Or the flush would count as a client's deletion of every key.
-                await publisher.MarkAsync();
-            }
+                await FlushAsync(connection, publisher);
             // Pins come first, so that no restored key has to move. But a move gives new versions to the present
             // keys, which --newer would then prefer.
             if (!_onlyNewer)
@@ -84,11 +78,40 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
             : ExitCode.ErrorReply;
     }
 
+    /// <summary>Refuses a user who cannot write keys on a condition, unless the operator accepts that.</summary>
+    public static void RequirePublishing(KeyPublisher publisher, DataArguments data)
+    {
+        if (publisher.Obstacle is not { } obstacle || data.Flags.Contains(DataArguments.AllowPartial))
+            return;
+        throw new FailedException(
+            $"nothing was changed: this restore could overwrite what clients write meanwhile: {obstacle}; grant the "
+            + "user +kvdata|mark +kvdata|stage +kvdata|publish, or stop the writers and add --allow-partial");
+    }
+
     /// <summary>Restores libraries and indexes through a connection, and prints the results.</summary>
     public static DefinitionRestore Definitions(NodeConnection connection, CommandLine line, Terminal terminal) => new(
         connection.SendAsync,
         line.Json ? static _ => { } : terminal.WriteLine,
         text => terminal.WriteError($"kv: {text}"));
+
+    private async Task FlushAsync(NodeConnection connection, KeyPublisher publisher)
+    {
+        // In cluster mode FLUSHALL would cover one group.
+        await connection.SendAsync("KVCLUSTER", "FORWARD");
+        var atStart = publisher.LatestWrites;
+        await publisher.MarkAsync();
+        var isAccepted = line.Data!.Flags.Overlaps(["--overwrite", DataArguments.AllowPartial]);
+        if (publisher.LatestWrites != atStart && !isAccepted)
+        {
+            throw new FailedException(
+                "nothing was changed: clients have written since this restore began, and --replace would delete those "
+                + "writes too; stop the writers, or add --allow-partial");
+        }
+        if (await connection.SendAsync("FLUSHALL", "KEEPINDEXES") is { IsError: true } refusal)
+            throw new RefusedException(refusal);
+        // Or the flush would count as a client's deletion of every key.
+        await publisher.MarkAsync();
+    }
 
     private void CheckMode(long keys)
     {

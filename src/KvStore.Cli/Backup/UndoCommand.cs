@@ -170,6 +170,7 @@ internal sealed class UndoCommand(CommandLine line, Terminal terminal)
         }
         if (needsMode)
             throw new FailedException($"nothing was restored: {report.Choice(plan.Keys)}");
+        RestoreCommand.RequirePublishing(publisher, _data);
         _advice = AdviceFor(moment, publisher);
         await pins.RunAsync(connection, publisher, line, terminal);
         await WriteKeysAsync(plan, publisher);

@@ -1,5 +1,4 @@
 using KvStore.Cli.Arguments;
-using KvStore.Cli.Errors;
 using KvStore.Cli.Export.Follow;
 using KvStore.Cli.Printing;
 using KvStore.Core.Storage;
@@ -63,11 +62,11 @@ internal sealed class ExportCommand(CommandLine line, Terminal terminal)
         if (path is not null)
             terminal.WriteLine(line.Json ? $$"""{"keys":{{export.Keys}}}""" : $"{Keys(export)} exported: {path}");
         if (export is DatabaseExport { WasRefusedDeadlines: true })
-            terminal.WriteError("kv: this user may not run HPEXPIRETIME, so any deadlines of hash fields are left out");
+            _omissions.Add("this user may not run HPEXPIRETIME, so any deadlines of hash fields are left out");
         _omissions.AddRange(export.Omissions);
         foreach (var omission in _omissions)
             terminal.WriteError($"kv: {omission}");
-        return _omissions.Count > 0 ? ExitCode.ErrorReply : ExitCode.Ok;
+        return line.Data.ExitCodeOf(isComplete: _omissions.Count == 0);
     }
 
     // A connection starts in database 0, so that one needs no SELECT.
@@ -100,7 +99,8 @@ internal sealed class ExportCommand(CommandLine line, Terminal terminal)
             throw new UsageException($"--format takes jsonl or rdb, not '{format}'");
         if (format != "rdb")
         {
-            return (server is null ? data.Flags.FirstOrDefault() : "--for") is { } option
+            var flag = data.Flags.FirstOrDefault(static name => name != DataArguments.AllowPartial);
+            return (server is null ? flag : "--for") is { } option
                 ? throw new UsageException($"{option} needs --format rdb")
                 : null;
         }

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using KvStore.Backup;
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Printing;
@@ -87,13 +88,21 @@ internal sealed class ImportCommand(CommandLine line, Terminal terminal) : IImpo
 
     private async Task<int> RunCommandsAsync(IEnumerable<FileCommand> commands)
     {
-        var import = new CommandImport(line, Name, this) { IsDryRun = _isDryRun, Database = _database };
+        var import = new CommandImport(line, Name, this)
+        {
+            IsDryRun = _isDryRun,
+            Database = _database,
+            SkipsBadLines = _data.Flags.Contains(DataArguments.AllowPartial),
+        };
         var (count, failed) = await import.RunAsync(commands);
         _progress.Clear();
-        terminal.WriteLine(line.Json
-            ? new JsonObject { ["commands"] = count, ["failed"] = failed, ["dryRun"] = _isDryRun }.ToJsonString()
-            : $"{count} {(count == 1 ? "command" : "commands")} {(_isDryRun ? "would run" : $"ran, {failed} failed")}");
-        return failed > 0 ? ExitCode.ErrorReply : ExitCode.Ok;
+        var json = new JsonObject { ["commands"] = count, ["failed"] = failed, ["dryRun"] = _isDryRun };
+        var text = $"{count} {(count == 1 ? "command" : "commands")} "
+            + (_isDryRun ? "would run" : $"ran, {failed} failed");
+        if (import.Skipped > 0)
+            (json["skipped"], text) = (import.Skipped, $"{text}, {import.Skipped} skipped");
+        terminal.WriteLine(line.Json ? json.ToJsonString() : text);
+        return _data.ExitCodeOf(isComplete: failed == 0);
     }
 
     // Without a snapshot, a log cannot be told from a file for redis-cli --pipe.
@@ -138,7 +147,7 @@ internal sealed class ImportCommand(CommandLine line, Terminal terminal) : IImpo
     {
         _progress.Clear();
         terminal.WriteLine(line.Json ? report.ToJson(_isDryRun) : report.ToText(_isDryRun));
-        return report.HasLosses ? ExitCode.ErrorReply : ExitCode.Ok;
+        return _data.ExitCodeOf(isComplete: !report.HasLosses);
     }
 
     // A pipe is copied to a temporary file, because it has to be read twice.
@@ -150,15 +159,10 @@ internal sealed class ImportCommand(CommandLine line, Terminal terminal) : IImpo
                 ? $"{_argument}: is a folder, and has no manifest of an AOF"
                 : $"{PasswordMask.Apply(_argument)}: no such file");
         }
-        var input = _argument == "-" ? terminal.Input : File.OpenRead(_argument);
+        var input = _argument == "-" ? terminal.Input : InputFile.Open(_argument, allowsPipe: true);
         if (_argument != "-" && input.CanSeek)
             return input;
         await using (input)
-        {
-            var copy = ScratchFile.Create();
-            await input.CopyToAsync(copy);
-            copy.Position = 0;
-            return copy;
-        }
+            return await ScratchFile.CopyAsync(input, Name);
     }
 }

@@ -80,10 +80,11 @@ public sealed class ChunkedBackupTests : IDisposable
         await RunAsync(_source, "backup", _folder);
         _target.OnBatch = () =>
             _target.WriteRefusal = _target.Replica.Data.CountMembers("k"u8).Live > 0 ? "MISCONF disk full" : null;
-        (await _kv.RunAsync(["restore", _folder, mode, "--at", _target.Port])).ShouldBe(ExitCode.ErrorReply);
+        (await _kv.RunAsync(["restore", _folder, mode, "--allow-partial", "--at", _target.Port]))
+            .ShouldBe(ExitCode.ErrorReply);
         (_target.OnBatch, _target.WriteRefusal) = (null, null);
 
-        await RunAsync(_target, "restore", _folder, mode);
+        await RunAsync(_target, "restore", _folder, mode, "--allow-partial");
 
         await ShouldAgreeAsync();
     }
@@ -104,7 +105,7 @@ public sealed class ChunkedBackupTests : IDisposable
             _target.OnBatch = null;
         };
 
-        (await _kv.RunAsync(["restore", _folder, mode, "--at", _target.Port])).ShouldBe(exitCode);
+        (await _kv.RunAsync(["restore", _folder, mode, "--allow-partial", "--at", _target.Port])).ShouldBe(exitCode);
 
         (await AskAsync(_target, "STRLEN k")).ShouldEndWith("4");
     }

@@ -102,6 +102,53 @@ public sealed class RestoreTests : IDisposable
         _node.Replica.Data.Count.ShouldBe(2000);
     }
 
+    [Theory]
+    [InlineData(ExitCode.ErrorReply)]
+    [InlineData(ExitCode.Ok, "--allow-partial")]
+    public async Task A_restore_that_skips_a_clients_key_fails_unless_that_is_accepted(int code, params string[] flags)
+    {
+        Write(2, ("a", "1"), ("b", "2"));
+        _node.OnBatch = () => Set(_node.Logged.Contains("KVDATA IMPORT CHECK") ? ["a"] : []);
+
+        (await RestoreAsync(["--merge", .. flags])).ShouldBe(code, _kv.Error);
+
+        _kv.Output.ShouldBe("1 key restored, 1 kept as they are\n");
+        (Get("a"), Get("b")).ShouldBe(("live", "2"));
+    }
+
+    [Theory]
+    [InlineData(ExitCode.ErrorReply, null, "live")]
+    [InlineData(ExitCode.Ok, "1", null, "--allow-partial")]
+    [InlineData(ExitCode.Ok, "1", null, "--overwrite")]
+    public async Task A_write_during_the_check_is_replaced_only_on_request(
+        int code, string? restored, string? written, params string[] flags)
+    {
+        Write(2, ("a", "1"));
+        _node.OnBatch = () =>
+        {
+            if (!_node.Logged.Contains("KVDATA IMPORT CHECK"))
+                return;
+            Set("new");
+            _node.OnBatch = null;
+        };
+
+        (await RestoreAsync(["--replace", .. flags])).ShouldBe(code, _kv.Error);
+
+        (Get("a"), Get("new")).ShouldBe((restored, written));
+    }
+
+    [Fact]
+    public async Task A_user_whose_restore_could_overwrite_new_writes_is_refused_unless_that_is_accepted()
+    {
+        Write(2, ("a", "1"));
+        await _kv.RunAsync(_node.Port, "ACL", "SETUSER", "default", "-kvdata|publish");
+
+        (await RefusedAsync()).ShouldContain("+kvdata|mark +kvdata|stage +kvdata|publish");
+
+        (await RestoreAsync("--replace", "--allow-partial")).ShouldBe(ExitCode.Ok, _kv.Error);
+        Get("a").ShouldBe("1");
+    }
+
     [Fact]
     public async Task A_restore_is_logged_once_and_without_its_entries()
     {

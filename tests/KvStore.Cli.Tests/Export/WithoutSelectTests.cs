@@ -14,6 +14,17 @@ public sealed class WithoutSelectTests : IDisposable
 
     public void Dispose() => _source.Dispose();
 
+    [Fact]
+    public async Task An_export_fails_if_it_may_lack_the_deadlines_of_fields()
+    {
+        _source.Call("HSET", "h", "f", "v");
+        _source.Intercept = static words => words[0] == "HPEXPIRETIME" ? "-NOPERM no permission\r\n" : null;
+
+        (await _source.RunAsync("export")).ShouldBe(1);
+
+        _source.Kv.Error.ShouldContain("deadlines of hash fields are left out");
+    }
+
     [Theory]
     [InlineData(Denied)]
     [InlineData("-ERR unknown command 'SELECT'\r\n")]

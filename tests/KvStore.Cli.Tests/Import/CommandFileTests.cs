@@ -49,7 +49,9 @@ public sealed class CommandFileTests : IDisposable
     }
 
     [Theory]
-    [InlineData("SET a 1\nSET b \"2\n", "line 2: unbalanced quotes")]
+    [InlineData("SET a 1\nSET b \"2\n", "line 2: unbalanced quotes; correct it, or skip such lines with --allow")]
+    [InlineData("MULTI\nSET a 1\nSET b \"2\nEXEC\n", "other lines depend on this one", "--allow-partial")]
+    [InlineData("SELECT \"1\nSET a 1\n", "other lines depend on this one", "--allow-partial")]
     [InlineData("SET a 1\nMULTI\nSET b 2\n", "line 2: MULTI has no EXEC")]
     [InlineData("SET a 1\nSUBSCRIBE news\n", "line 2: SUBSCRIBE cannot")]
     [InlineData("SET a 1\nSET b \u00E9\n", "line 2: not valid UTF-8")]
@@ -62,6 +64,18 @@ public sealed class CommandFileTests : IDisposable
 
         _server.Kv.Error.ShouldContain(error);
         Keys().ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task On_request_a_line_with_a_stray_quote_is_named_and_skipped()
+    {
+        const string text = "SET a 1\nSET b \"5\" disk\"\n\"\nSET c 3\nSET d 4\n";
+
+        (await _server.ImportAsync(text, "--allow-partial")).ShouldBe(0);
+
+        _server.Kv.Error.ShouldContain("line 2: unbalanced quotes; the line is skipped");
+        _server.Kv.Output.ShouldBe("3 commands ran, 0 failed, 2 skipped\n");
+        Keys().ShouldBe("0 a=1|0 c=3|0 d=4");
     }
 
     [Fact]

@@ -107,6 +107,28 @@ public sealed class CsvTests : IDisposable
     }
 
     [Theory]
+    [InlineData("Ort;Wert\na;1,5\nb;2,5\n", "--header")]
+    [InlineData("Nr;Ort;Wert\r\n1;a;1,5\r\n2;b;2,5\r\n", "--columns=Ort,Wert")]
+    [InlineData("Ort\tWert\na\t1,5\nb\t2,5\n", "--header")]
+    public async Task A_first_row_without_a_comma_shows_that_the_commas_below_are_data(string text, string option)
+    {
+        (await _server.ImportAsync(text, option)).ShouldBe(0, _server.Kv.Error);
+
+        _server.Contents().ShouldBe(["0 a string -1 1,5", "0 b string -1 2,5"]);
+    }
+
+    [Theory]
+    [InlineData("", "line 1")]
+    [InlineData("title\r\n", "line 2", "--skip-lines=1")]
+    [InlineData("a:1,1\n", "line 2")]
+    public async Task An_enormous_row_is_refused(string before, string place, params string[] options)
+    {
+        (await _server.ImportAsync($"{before}k,{new string('v', 17 << 20)}\n", options)).ShouldBe(1);
+
+        _server.Kv.Error.ShouldContain($"{place}: the row exceeds 16 million characters");
+    }
+
+    [Theory]
     [InlineData("colour,red\ncity,Pune\n")]
     [InlineData("Column1,Column2\na:1,1\n")]
     [InlineData("user.id,address1\n7,Pune\n")]

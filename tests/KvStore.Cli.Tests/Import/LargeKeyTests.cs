@@ -1,3 +1,4 @@
+using System.Text;
 using KvStore.Migration.Import.Records;
 using KvStore.Migration.Import.Writing;
 
@@ -126,14 +127,28 @@ public sealed class LargeKeyTests : IDisposable
         _server.Contents().Single().ShouldNotContain("kv-import");
     }
 
-    [Fact]
-    public async Task A_repeated_ID_of_a_large_stream_is_left_out_and_reported()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(0, "--allow-partial")]
+    public async Task An_export_that_leaves_out_a_repeated_ID_fails_unless_accepted(int code, params string[] flags)
+    {
+        _server.Call("RESTORE", "x", "0", Encoding.Latin1.GetString(StreamWithRepeatedId(10, repeated: 7)));
+
+        (await _server.RunAsync(["export", .. flags])).ShouldBe(code, _server.Kv.Error);
+
+        _server.Kv.Error.ShouldContain("1 stream entries were left out");
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(0, "--allow-partial")]
+    public async Task A_repeated_ID_of_a_large_stream_is_left_out_and_reported(int code, params string[] flags)
     {
         var payload = StreamWithRepeatedId(100, repeated: 70);
         byte[] file =
             [.. "REDIS0010"u8, payload[0], 1, (byte)'x', .. payload[1..^DumpFooterBytes], 0xFF, .. new byte[8]];
 
-        (await _server.ImportAsync(file)).ShouldBe(1);
+        (await _server.ImportAsync(file, flags)).ShouldBe(code);
 
         _server.Kv.Output.ShouldStartWith("1 key imported, 0 skipped\n1 stream entries were left out");
         _server.Call("XLEN", "x").Integer.ShouldBe(100);

@@ -33,7 +33,8 @@ internal static class FollowVerbs
         if (!finishes && data.Flags.Contains("--force"))
             throw new UsageException("--force is an option of --finish");
         var compares = finishes && !data.Flags.Contains("--force");
-        var allowed = compares ? [.. Flags, "--replace", DataArguments.AllowPartial] : Flags;
+        string[] ofImport = data.Verb == "import" ? [DataArguments.AllowPartial] : [];
+        var allowed = compares ? [.. Flags, "--replace", .. ofImport] : Flags;
         var other = data.Flags.Except(allowed, StringComparer.Ordinal).FirstOrDefault()
             ?? data.Options.FirstOrDefault()?.Key
             ?? (line.Json ? "--json" : LocalLevelOf(line));

@@ -1,3 +1,4 @@
+using KvStore.Backup;
 using KvStore.Migration.Connections;
 using KvStore.Migration.Errors;
 using KvStore.Migration.Import.Follow;
@@ -39,7 +40,7 @@ internal sealed class AofImport(ConnectOptions node, IImportObserver observer)
                 var path = Path.Combine(Path.GetDirectoryName(manifest)!, name);
                 if (!File.Exists(path))
                     throw new DamagedInputException($"its part {name} is missing");
-                parts.Add((path, File.OpenRead(path)));
+                parts.Add((path, InputFile.Open(path)));
             }
             return await RunAsync(parts);
         }

@@ -14,6 +14,9 @@ namespace KvStore.Migration.Import.Scripts;
 /// <param name="IsTyped">False for RESP.</param>
 internal readonly record struct FileCommand(KvValue[] Words, long Position, bool IsTyped)
 {
+    /// <summary>Why its line cannot be split, in which case only the name is known; otherwise null.</summary>
+    public string? Fault { get; init; }
+
     public string Name => Words[0].ToString();
 
     public string Place => $"{(IsTyped ? "line" : "byte")} {Position}";
@@ -43,12 +46,17 @@ internal static class CommandFile
     }
 
     /// <summary>Reads one command from each line.</summary>
-    /// <exception cref="DamagedInputException">A line cannot be split into words.</exception>
+    /// <exception cref="DamagedInputException">A line is too long, or not valid in the encoding.</exception>
     public static IEnumerable<FileCommand> ReadTyped(TextFile file)
     {
         var lines = new LineReader(file.OpenUtf8(), MaxLineBytes);
-        while (ReadWords(file, lines) is { } words)
+        while (ReadWords(file, lines, out var fault) is { } words)
         {
+            if (fault is not null)
+            {
+                yield return Named([words.FirstOrDefault("")], lines.Number, isTyped: true) with { Fault = fault };
+                continue;
+            }
             var repetitions = 1L;
             if (words is [var first, _, ..] && first.TryGetInteger(out var count) && count > 0)
                 (repetitions, words) = (count, words[1..]);
@@ -64,8 +72,9 @@ internal static class CommandFile
     }
 
     // Null at the end of the file.
-    private static KvValue[]? ReadWords(TextFile file, LineReader lines)
+    private static KvValue[]? ReadWords(TextFile file, LineReader lines, out string? fault)
     {
+        fault = null;
         try
         {
             if (!lines.TryRead(out var line))
@@ -74,9 +83,8 @@ internal static class CommandFile
                 return [];
             if (!Utf8.IsValid(line.Span))
                 throw file.Invalid();
-            return TextLine.TrySplit(line.Span, out var words, out var fault)
-                ? [.. words]
-                : throw DamagedInputException.AtLine(lines.Number, fault);
+            _ = TextLine.TrySplit(line.Span, out var words, out fault);
+            return [.. words];
         }
         catch (DecoderFallbackException)
         {

@@ -25,6 +25,12 @@ internal sealed class CommandImport(ConnectOptions node, string name, IImportObs
 
     public bool IsDryRun { get; init; }
 
+    /// <summary>Whether lines that cannot be split are left out, instead of refusing the file.</summary>
+    public bool SkipsBadLines { get; init; }
+
+    /// <summary>The number of lines that were left out.</summary>
+    public long Skipped { get; private set; }
+
     /// <summary>The database for all commands; null to start in 0 and follow the file.</summary>
     public int? Database { get; init; }
 
@@ -32,7 +38,7 @@ internal sealed class CommandImport(ConnectOptions node, string name, IImportObs
     /// <param name="commands">It is enumerated twice.</param>
     public async Task<(long Commands, long Failed)> RunAsync(IEnumerable<FileCommand> commands)
     {
-        commands = commands.TakeWhile(static command => command.Name is not ("QUIT" or "EXIT"));
+        commands = commands.TakeWhile(static command => command is not { Name: "QUIT" or "EXIT", Fault: null });
         var total = Check(commands);
         using var connection = await NodeConnection.OpenAsync(node);
         // In cluster mode the node would redirect. Other servers refuse this, and do not need it.
@@ -42,7 +48,7 @@ internal sealed class CommandImport(ConnectOptions node, string name, IImportObs
         if (IsDryRun)
             return (total, 0);
         var (batch, bytes) = (new List<FileCommand>(), 0L);
-        foreach (var command in commands)
+        foreach (var command in commands.Where(static command => command.Fault is null))
         {
             batch.Add(command);
             bytes += command.Words.Sum(static word => (long)word.Length);
@@ -63,6 +69,11 @@ internal sealed class CommandImport(ConnectOptions node, string name, IImportObs
         {
             foreach (var command in commands)
             {
+                if (command.Fault is not null)
+                {
+                    Skip(command, isInTransaction: transaction is not null);
+                    continue;
+                }
                 total++;
                 if (ObstacleOf(command) is { } obstacle)
                     throw new DamagedInputException($"{command.Place}: {obstacle}");
@@ -80,6 +91,18 @@ internal sealed class CommandImport(ConnectOptions node, string name, IImportObs
         {
             throw new FailedException($"nothing was imported: {name}, {error.Message}");
         }
+    }
+
+    private void Skip(FileCommand command, bool isInTransaction)
+    {
+        var problem = $"{command.Place}: {command.Fault}";
+        // The rest would run as half a transaction, or in another database.
+        if (isInTransaction || command.Name is "MULTI" or "WATCH" or "SELECT")
+            throw new DamagedInputException($"{problem}; correct it, because other lines depend on this one");
+        if (!SkipsBadLines)
+            throw new DamagedInputException($"{problem}; correct it, or skip such lines with --allow-partial");
+        if (++Skipped <= MaxShownFailures)
+            observer.OnWarning($"{name}, {problem}; the line is skipped");
     }
 
     private static string? HintOnQuotes(FileCommand command) => command.Words

@@ -117,9 +117,7 @@ internal sealed record CsvLayout(
     // Excel's convention: a first line such as "sep=;".
     private static char? DeclaredDelimiter(TextFile file, int skippedLines)
     {
-        using var text = file.OpenText();
-        for (var left = skippedLines; left > 0 && !text.EndOfStream; left--)
-            text.ReadLine();
+        using var text = file.OpenText(skippedLines);
         Span<char> start = stackalloc char[8];
         start = start[..text.ReadBlock(start)];
         var line = start.IndexOfAny('\r', '\n') is >= 0 and var end ? start[..end] : start;
@@ -147,7 +145,7 @@ internal sealed record CsvLayout(
     private static char DetectDelimiter(TextFile file, int skippedLines, bool hasQuoting)
     {
         // A delimiter fits if it splits every row below a possible title.
-        (char Delimiter, int Rows, bool Fits) Score(char delimiter)
+        (char Delimiter, int Rows, bool Fits, bool SplitsFirst) Score(char delimiter)
         {
             using var rows = new CsvRows(file, delimiter, skippedLines, hasQuoting);
             var splits = new List<bool>();
@@ -155,14 +153,16 @@ internal sealed record CsvLayout(
                 splits.Add(rows.Cells > 1);
             var first = splits.IndexOf(true);
             var fits = first is >= 0 and <= MaxTitleRows && splits.LastIndexOf(false) < first;
-            return (delimiter, splits.Count(static isSplit => isSplit), fits);
+            return (delimiter, splits.Count(static isSplit => isSplit), fits, first == 0);
         }
         var ranking = ",;\t".Select(Score).OrderByDescending(static c => c.Rows).ToList();
         var best = ranking[0];
         // A bar is common inside keys, so it counts only if nothing else splits the rows.
         if (best.Rows == 0)
             return Score('|').Rows > 0 ? '|' : ',';
-        var rival = ranking.FindIndex(1, c => c.Fits || c.Rows == best.Rows);
+        // Titles have commas, but hardly a semicolon or a tab. So the first row decides against decimal commas.
+        var firstRowDecides = best is { Delimiter: not ',', Fits: true, SplitsFirst: true };
+        var rival = ranking.FindIndex(1, c => (c.Fits || c.Rows == best.Rows) && (c.SplitsFirst || !firstRowDecides));
         if (rival < 0 || Sample(file, best.Delimiter, skippedLines, hasQuoting, count: 1)[0].IsHeader)
             return best.Delimiter;
         var (one, other) = (CsvSource.NameOf(best.Delimiter), CsvSource.NameOf(ranking[rival].Delimiter));

@@ -22,19 +22,24 @@ internal sealed class CsvRows : IDisposable
     public CsvRows(TextFile file, char delimiter, int skippedLines, bool hasQuoting)
     {
         _hasQuoting = hasQuoting;
-        _text = file.OpenText();
+        _text = file.OpenText(skippedLines);
         _skippedLines = skippedLines;
-        for (var left = skippedLines; left > 0 && !_text.EndOfStream; left--)
-            _text.ReadLine();
-        _nextLine = skippedLines + 1L;
-        _reader = Sep.New(delimiter)
-            .Reader(options => options with
-            {
-                HasHeader = false,
-                DisableColCountCheck = true,
-                DisableQuotesParsing = !hasQuoting,
-            })
-            .From(_text);
+        Line = _nextLine = skippedLines + 1L;
+        var options = Sep.New(delimiter).Reader() with
+        {
+            HasHeader = false,
+            DisableColCountCheck = true,
+            DisableQuotesParsing = !hasQuoting,
+        };
+        try
+        {
+            // This reads the first row.
+            _reader = options.From(_text);
+        }
+        catch (NotSupportedException)
+        {
+            throw RowTooLong();
+        }
     }
 
     /// <summary>The line on which the current row begins.</summary>
@@ -120,9 +125,10 @@ internal sealed class CsvRows : IDisposable
         }
         catch (NotSupportedException)
         {
-            throw DamagedInputException.AtLine(
-                Line,
-                "the row exceeds 16 million characters" + (_hasQuoting ? $"; is a quote not closed? {NoQuotes}" : ""));
+            throw RowTooLong();
         }
     }
+
+    private DamagedInputException RowTooLong() => DamagedInputException.AtLine(
+        Line, "the row exceeds 16 million characters" + (_hasQuoting ? $"; is a quote not closed? {NoQuotes}" : ""));
 }

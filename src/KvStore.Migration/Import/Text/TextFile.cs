@@ -50,11 +50,19 @@ internal sealed class TextFile
         return lenient.GetString(start, 0, _file.ReadAtLeast(start, start.Length, throwOnEndOfStream: false));
     }
 
-    /// <summary>Reads characters from the start. If decoding fails, call <see cref="Invalid"/>.</summary>
-    public StreamReader OpenText()
+    /// <summary>Reads characters after some lines. If decoding fails, call <see cref="Invalid"/>.</summary>
+    public StreamReader OpenText(int skippedLines)
     {
         _file.Position = 0;
-        return new(_file, _encoding, detectEncodingFromByteOrderMarks: false, BufferBytes, leaveOpen: true);
+        var text = new StreamReader(
+            _file, _encoding, detectEncodingFromByteOrderMarks: false, BufferBytes, leaveOpen: true);
+        // Not with ReadLine, because a line may exceed the longest string.
+        for (var left = skippedLines; left > 0 && text.Read() is >= 0 and var next;)
+        {
+            if (next == '\n' || (next == '\r' && text.Peek() != '\n'))
+                left--;
+        }
+        return text;
     }
 
     /// <summary>Reads UTF-8 from the start, which the caller has to validate. The stream need not be closed.</summary>

@@ -9,10 +9,11 @@ namespace KvStore.Serving.Families.Administration;
 /// <summary>
 /// The commands that prepare <see cref="KvPublishCommand"/>.
 /// <code>
-/// MARK                               = for each group: [mark, stage-bytes, piece-bytes, protocol]
+/// MARK                               = for each group: [mark, stage-bytes, piece-bytes, protocol, latest]
 /// STAGE name id length offset bytes  = OK
 /// </code>
-/// A mark is <c>GROUP=CLOCK</c>. Offset 0 replaces the connection's stage. The name only selects the group.
+/// A mark is <c>GROUP=CLOCK</c>, and may advance without a write. Latest, the clock of the last write, does not.
+/// Offset 0 replaces the connection's stage. The name only selects the group.
 /// </summary>
 internal static class KvStageCommands
 {
@@ -37,7 +38,7 @@ internal static class KvStageCommands
             return;
         }
         context.Reply.Array(1);
-        context.Reply.Array(4);
+        context.Reply.Array(5);
         context.Reply.Bulk(MarkOf(in context));
         // The limit leaves room for the longest value, which a small heap may not have for every large key.
         var advisedBytes = Math.Max(context.Memory.AdvisedStageBytes, LeastAdvisedBytes);
@@ -45,6 +46,7 @@ internal static class KvStageCommands
         context.Reply.Integer(
             Math.Min(MaxPieceBytes, Math.Min(context.Limits.MaxValueBytes, context.Limits.MaxRequestBytes / 4)));
         context.Reply.Integer(context.Replica.Upgrades.Active);
+        context.Reply.Bulk($"{context.Replica.Data.NewestClock}");
         PublishCondition.KeepDeletions(in context);
     }
 

@@ -17,6 +17,8 @@ from harness.waiting import PATIENCE_SECONDS, wait_until
 from .judge import LARGE, ask_all, keys_of
 
 SCENARIOS = Scenarios()
+# A restore that keeps the keys which clients have written meanwhile would exit with 1.
+AMID_WRITERS = "--allow-partial"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -87,7 +89,7 @@ def undo(site: Site) -> Procedure:
 def undo_replace(site: Site) -> Procedure:
     """The same with --replace."""
     undo(site)
-    return Procedure(["restore", "--until", "last-flush", "--replace", "--force"], overwrites=True)
+    return Procedure(["restore", "--until", "last-flush", "--replace", "--force", AMID_WRITERS], overwrites=True)
 
 
 @SCENARIOS.add()
@@ -101,14 +103,14 @@ def restore(site: Site) -> Procedure:
 def restore_merge(site: Site) -> Procedure:
     """A backup is merged."""
     site.flush()
-    return Procedure(["restore", site.backup, "--merge"], overwrites=True)
+    return Procedure(["restore", site.backup, "--merge", AMID_WRITERS], overwrites=True)
 
 
 @SCENARIOS.add()
 def restore_replace(site: Site) -> Procedure:
     """A backup replaces all keys."""
     site.flush()
-    return Procedure(["restore", site.backup, "--replace"], overwrites=True)
+    return Procedure(["restore", site.backup, "--replace", AMID_WRITERS], overwrites=True)
 
 
 @SCENARIOS.add()
