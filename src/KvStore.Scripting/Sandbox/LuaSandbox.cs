@@ -271,7 +271,7 @@ internal sealed partial class LuaSandbox : IDisposable
         _machine.CheckMemory(4L * stack.BytesAt(1).Length);
         // A chunk without a name is called by its text.
         var name = stack.TypeAt(2) == LuaType.String ? stack.BytesAt(2) : stack.BytesAt(1);
-        if (_machine.Compile(stack, SourceTranslator.Translate(stack.BytesAt(1)), name))
+        if (_machine.Compile(stack, SourceTranslator.Translate(stack.BytesAt(1), isLoaded: true), name))
             return 1;
         var error = Encoding.Latin1.GetBytes(ErrorText.OfCompiler(stack.BytesAt(-1)));
         stack.PushNil();

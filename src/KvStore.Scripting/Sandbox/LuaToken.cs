@@ -31,6 +31,27 @@ internal static class LuaToken
     /// <summary>True for a byte of words and numbers.</summary>
     public static bool IsOfWord(byte value) => char.IsAsciiLetterOrDigit((char)value) || value == '_';
 
+    /// <summary>Whether the text begins, after spaces, with a decimal integer of at most so many digits.</summary>
+    public static bool BeginsWithInteger(ReadOnlySpan<byte> text, int maxDigits)
+    {
+        text = text.TrimStart((byte)' ');
+        return !text.IsEmpty && EndOf(text[..Math.Min(text.Length, maxDigits + 1)], 0) is var end && end <= maxDigits
+            && !text[..end].ContainsAnyExceptInRange((byte)'0', (byte)'9');
+    }
+
+    /// <summary>Whether a script has the word <c>load</c> or <c>loadstring</c>.</summary>
+    public static bool NamesLoad(ReadOnlySpan<byte> source)
+    {
+        for (var at = 0; at < source.Length;)
+        {
+            var token = source[at..EndOf(source, at)];
+            if (token.SequenceEqual("load"u8) || token.SequenceEqual("loadstring"u8))
+                return true;
+            at += token.Length;
+        }
+        return false;
+    }
+
     private static int QuotedLength(ReadOnlySpan<byte> text)
     {
         for (var i = 1; i < text.Length; i++)

@@ -55,6 +55,12 @@ local function protect(shown)
   return view
 end
 
+-- "a * sandbox_float ^ b" multiplies floats, and so rounds where integers would wrap.
+hidden.sandbox_float = protect({})
+getmetatable(hidden.sandbox_float).__pow = function(_, value)
+  return typeofnumber(value) and value * 1.0 or value
+end
+
 local function refuseProtected(value)
   if shownBy[value] then
     error({ err = 'ERR Attempt to modify a readonly table' }, 0)
@@ -220,6 +226,15 @@ globals.struct = protect(library('Struct'))
 globals.redis = protect(library('Redis'))
 shownBy[metatables['']].__index = globals.string
 stringMetatable.__index = strings
+
+-- Lua 5.4 would read two strings as integers, which wrap.
+for _, event in ipairs({ '__add', '__sub', '__mul', '__mod' }) do
+  local operate = stringMetatable[event]
+  stringMetatable[event] = function(left, right)
+    local number = tonumber(right) and tonumber(left)
+    return operate(number and number * 1.0 or left, right)
+  end
+end
 
 setmetatable(globals, { __index = missing })
 return globals, view, host.include('Registration')(host, globals, view, protect, missing)

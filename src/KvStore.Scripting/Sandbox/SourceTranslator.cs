@@ -10,6 +10,8 @@ namespace KvStore.Scripting.Sandbox;
 /// "\-"                 "-"                                     an escape that means nothing is its letter
 /// f(...) … arg … end   f(...) local arg = … … end              the table of further arguments
 /// 100 * 100            100.0 * 100.0                           integers wrap where Lua 5.1 rounds
+/// a * b, a + b         a * 1.0 * b, a - 0.0 + b                likewise, and so for "%" and "-"
+///                      a * sandbox_float ^ b                   the same, where a may have a metatable
 /// a % b                (a % b + 0)                             which may be -0.0, and is 0 in Lua 5.1
 /// </code>
 /// Integers stay where nothing is multiplied, and where they are keys or bounds of loops, since those are faster so.
@@ -32,7 +34,11 @@ internal ref struct SourceTranslator
     // With more digits, Lua 5.4 may wrap a hexadecimal integer as it reads it.
     private const int ExactHexadecimalDigits = 15;
 
+    // Steps of a literal of so many digits never add up to a wrap, so "i + 1" may stay an integer.
+    private const int StepDigits = 6;
+
     private readonly ReadOnlySpan<byte> _source;
+    private readonly bool _mayOverload;
 
     // What is written before a byte of the source, or in its place.
     private readonly Change[] _changes;
@@ -44,14 +50,15 @@ internal ref struct SourceTranslator
     private bool _joins;
     private bool _multiplies;
 
-    private SourceTranslator(ReadOnlySpan<byte> source)
+    private SourceTranslator(ReadOnlySpan<byte> source, bool isLoaded)
     {
         _source = source;
+        _mayOverload = isLoaded || source.IndexOf("metatable"u8) >= 0 || LuaToken.NamesLoad(source);
         _changes = new Change[source.Length + 1];
     }
 
     [Flags]
-    private enum Change : byte
+    private enum Change : ushort
     {
         None = 0,
         LeftOut = 1,
@@ -62,12 +69,15 @@ internal ref struct SourceTranslator
         RemainderEnd = 32,
         RemainderStart = 64,
         ForcedFraction = 128,
+        FloatFactor = 256,
+        FloatTerm = 512,
+        FloatOperand = 1024,
     }
 
-    /// <summary>Translates a script.</summary>
-    public static byte[] Translate(ReadOnlySpan<byte> source)
+    /// <summary>Translates a script, or a chunk that a script loads and may give its objects.</summary>
+    public static byte[] Translate(ReadOnlySpan<byte> source, bool isLoaded = false)
     {
-        var translator = new SourceTranslator(source);
+        var translator = new SourceTranslator(source, isLoaded);
         translator.Read();
         return translator.Write();
     }
@@ -134,10 +144,14 @@ internal ref struct SourceTranslator
                 break;
             case (byte)'+' or (byte)'-' when !_scope.AwaitsValue:
                 EndTerm();
+                if (!LuaToken.BeginsWithInteger(_source[end..], StepDigits))
+                    MakeFloat(at, Change.FloatTerm);
                 _scope.AwaitsValue = true;
                 break;
             case (byte)'+' or (byte)'-' or (byte)'*' or (byte)'/' or (byte)'%' or (byte)'^' or (byte)'#'
                 or (byte)'.' or (byte)':':
+                if (sign is (byte)'*' or (byte)'%' && !_scope.AwaitsValue)
+                    MakeFloat(at, Change.FloatFactor);
                 _multiplies |= sign is (byte)'*' or (byte)'%';
                 _scope.HasRemainder |= sign == '%';
                 _scope.Add(at);
@@ -148,6 +162,10 @@ internal ref struct SourceTranslator
                 break;
         }
     }
+
+    // One more operation is the fastest way, but an object's metamethod would see it.
+    private readonly void MakeFloat(int sign, Change change) =>
+        _changes[_mayOverload ? sign + 1 : sign] |= _mayOverload ? Change.FloatOperand : change;
 
     private void ReadNumber(int at, int end)
     {
@@ -283,12 +301,14 @@ internal ref struct SourceTranslator
         result.AddRange("local _ENV, sandbox_frame <close> = _ENV, nil "u8);
         if (_joins)
             result.AddRange("local sandbox_text = sandbox_text "u8);
-        var changes = MemoryMarshal.AsBytes(_changes.AsSpan());
+        if (_mayOverload)
+            result.AddRange("local sandbox_float = sandbox_float "u8);
+        var changes = MemoryMarshal.Cast<Change, ushort>(_changes.AsSpan());
         var at = 0;
         while (at < _source.Length)
         {
             WriteChange(_changes[at], result);
-            var unchanged = changes[(at + 1)..].IndexOfAnyExcept((byte)0);
+            var unchanged = changes[(at + 1)..].IndexOfAnyExcept((ushort)0);
             var next = unchanged < 0 ? _source.Length : at + 1 + unchanged;
             result.AddRange(_source[(_changes[at].HasFlag(Change.LeftOut) ? at + 1 : at)..next]);
             at = next;
@@ -305,6 +325,12 @@ internal ref struct SourceTranslator
             result.AddRange(" + 0)"u8);
         if (change.HasFlag(Change.OperandEnd))
             result.Add((byte)')');
+        if (change.HasFlag(Change.FloatFactor))
+            result.AddRange(" * 1.0 "u8);
+        if (change.HasFlag(Change.FloatTerm))
+            result.AddRange(" - 0.0 "u8);
+        if (change.HasFlag(Change.FloatOperand))
+            result.AddRange(" sandbox_float ^ "u8);
         if (change.HasFlag(Change.Arguments))
             result.AddRange(" local arg = sandbox_arguments(...) "u8);
         if (change.HasFlag(Change.OperandStart))
