@@ -34,7 +34,7 @@ public sealed class PrivacyTests : IDisposable
     }
 
     [Fact]
-    public async Task A_peer_with_the_password_joins_and_reports_its_own_open_port()
+    public async Task A_peer_with_the_password_joins_and_closes_its_own_port()
     {
         using LogLines listener = new(), caller = new();
         await using var lone = await KvNode.StartAsync(
@@ -45,9 +45,9 @@ public sealed class PrivacyTests : IDisposable
 
         await Eventually.Holds(() => peer.Problems.Count == 0);
         (await peer.Client.GetAsync("name")).ToString().ShouldBe("john");
-        (await DoctorAsync(peer)).ShouldContain(OpenPort);
+        (await DoctorAsync(peer)).ShouldNotContain(OpenPort);
         (await DoctorAsync(lone)).ShouldNotContain(OpenPort);
-        (caller.Has(OpenPort), listener.Has(OpenPort)).ShouldBe((true, false));
+        (caller.Has(OpenPort), listener.Has(OpenPort)).ShouldBe((false, false));
     }
 
     [Fact]

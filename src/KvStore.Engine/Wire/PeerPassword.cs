@@ -19,11 +19,15 @@ internal sealed class PeerPassword(byte[] password, bool isRequired)
     private readonly Lock _gate = new();
     private ClusterSecret? _own;
 
-    // One is enough, since only the node that founded a cluster requires the password.
+    // Only a lone node of 0.8.0 has another salt.
     private (byte[] Salt, ClusterSecret Secret)? _last;
 
-    /// <summary>The salt of this node's listener; null if that does not require the password.</summary>
-    public byte[]? Salt { get; } = isRequired ? RandomNumberGenerator.GetBytes(SaltBytes) : null;
+    /// <summary>
+    /// The salt of this node's listener; null if that does not require the password. All nodes have the same, so each
+    /// derives one key, and not one for each peer and restart. A random salt would only hinder an eavesdropper, but
+    /// such a listener is on loopback.
+    /// </summary>
+    public byte[]? Salt { get; } = isRequired ? new byte[SaltBytes] : null;
 
     /// <summary>The secret of the listener with that salt. The first call takes tenths of a second.</summary>
     public ClusterSecret SecretFor(byte[] salt)

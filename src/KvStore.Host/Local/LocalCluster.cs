@@ -27,9 +27,13 @@ internal static class LocalCluster
             var set = arguments.Overrides;
             var folder = LocalFolder.Choose(
                 ref set, Environment.GetEnvironmentVariables(), Environment.CurrentDirectory, out var note);
-            var groups = new LocalGroups(arguments, NodeSettings.From(ConfigurationOf(set)));
+            var config = ConfigurationOf(set);
+            var settings = NodeSettings.From(config);
+            var groups = new LocalGroups(arguments, settings);
             var idleGroups = groups.Check(folder);
             ThrowIfPortsAreTaken(arguments);
+            if (PeerAdmission.LacksSecret(config, settings))
+                set = [.. set, LocalFolder.ShareSecret(folder)];
             foreach (var line in new[] { note, idleGroups }.OfType<string>())
                 Print(line);
             Print($"starting {Count(arguments.Nodes)}; data and logs are in {folder}");

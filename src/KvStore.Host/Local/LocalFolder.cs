@@ -1,4 +1,6 @@
 using System.Collections;
+using System.Security.Cryptography;
+using System.Text;
 using KvStore.Host.Configuration;
 using KvStore.Hosting.Configuration;
 using KvStore.Node;
@@ -38,6 +40,27 @@ internal static class LocalFolder
             ? $"using ./data, where an earlier release kept its data; to use it from any directory, move it to {own}"
             : null;
         return folder;
+    }
+
+    /// <summary>Creates a cluster secret in the folder, unless it has one. Returns the setting that names it.</summary>
+    /// <exception cref="DataFolderException">The folder cannot be written.</exception>
+    public static string ShareSecret(string folder)
+    {
+        var path = Path.Combine(folder, "cluster.secret");
+        try
+        {
+            if (new FileInfo(path) is not { Exists: true, Length: > 0 })
+            {
+                PrivateFiles.CreateFolder(folder);
+                using var file = PrivateFiles.Open(path, new() { Mode = FileMode.Create, Access = FileAccess.Write });
+                file.Write(Encoding.ASCII.GetBytes(RandomNumberGenerator.GetHexString(64)));
+            }
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            throw new DataFolderException($"cannot create the cluster's secret {path}: {error.Message}", error);
+        }
+        return $"{PeerPort.Secret}-file=\"{NodeConfiguration.Escape(path)}\"";
     }
 
     private static bool HasData(string folder) => FolderIdentity.Exists(Path.Combine(folder, "n1"));

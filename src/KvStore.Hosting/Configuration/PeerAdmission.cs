@@ -8,14 +8,20 @@ using KvStore.Node;
 namespace KvStore.Hosting.Configuration;
 
 /// <summary>
-/// Protects a peer port that has neither a secret nor certificates. A lone node requires its clients' password there.
-/// A node that may have peers cannot, because their passwords may differ, so it reports the open port.
+/// Protects a peer port that has neither a secret nor certificates, and so is on loopback. A node requires its clients'
+/// password there. One that restricts its clients by other means admits no peer, or is refused if it expects any.
 /// </summary>
 /// <param name="HasCertificates">Whether TLS authenticates peers.</param>
-/// <param name="MayRequirePassword">False if the settings prepare for peers, or the transport cannot ask.</param>
+/// <param name="MayRequirePassword">False without protected mode, or if the transport cannot ask.</param>
 internal sealed record PeerAdmission(bool HasCertificates, bool MayRequirePassword)
 {
     private const string Tcp = "akka.remote.dot-netty.tcp";
+
+    private bool IsProtectedMode { get; init; }
+
+    private bool ExpectsPeers { get; init; }
+
+    private bool HasChosenPort { get; init; }
 
     /// <summary>With Redis's configuration, a lone node without a password admits no peer.</summary>
     private bool IsRedis { get; init; }
@@ -24,8 +30,14 @@ internal sealed record PeerAdmission(bool HasCertificates, bool MayRequirePasswo
     public static PeerAdmission Of(HoconObject chosen, bool isRedis = false)
     {
         var hasOwnTransport = ActorEngine.Transport(chosen) == TransportFeatures.Own;
-        var mayRequire = hasOwnTransport && IsLone(chosen) && (isRedis || !chosen.Has($"{Tcp}.port"));
-        return new(PeerPort.HasCertificates(chosen, hasOwnTransport), mayRequire) { IsRedis = isRedis };
+        var isProtectedMode = chosen.GetBoolean(PeerPort.ProtectedMode, true);
+        return new(PeerPort.HasCertificates(chosen, hasOwnTransport), hasOwnTransport && isProtectedMode)
+        {
+            IsProtectedMode = isProtectedMode,
+            ExpectsPeers = !IsLone(chosen),
+            HasChosenPort = chosen.Has($"{Tcp}.port"),
+            IsRedis = isRedis,
+        };
     }
 
     /// <summary>Whether the user's settings neither look for peers nor invite any.</summary>
@@ -40,20 +52,43 @@ internal sealed record PeerAdmission(bool HasCertificates, bool MayRequirePasswo
 
     /// <summary>Returns the engine's configuration, and whether any process can then join.</summary>
     /// <param name="config">The node's complete configuration.</param>
-    /// <param name="hasGateway">False if the gateway opens no port.</param>
-    public (Config Config, bool IsOpen) Apply(Config config, bool hasGateway)
+    /// <param name="settings">The settings that were read from it.</param>
+    /// <exception cref="NodeSettingsException">The peer port would bypass the clients' logins.</exception>
+    public (Config Config, bool IsOpen) Apply(Config config, NodeSettings settings)
     {
-        var isProtected = HasCertificates || config.GetString($"{Tcp}.secret", "") is { Length: > 0 };
+        if (HasCertificates || HasSecret(config))
+            return (config, false);
         var password = ClientAccess.ReadPassword(config);
-        if (password.Length == 0 && MayRequirePassword && (IsRedis || !hasGateway))
+        if (password.Length == 0 && AdmitsNoPeer(settings))
             password = RandomNumberGenerator.GetHexString(64);
-        var isRequired = MayRequirePassword && !isProtected && password.Length > 0;
-        if (isProtected || password.Length == 0)
-            return (config, !isProtected);
+        var isRequired = MayRequirePassword && password.Length > 0;
+        if (!isRequired && IsProtectedMode && ClientAccess.IsRestricted(settings))
+        {
+            throw new NodeSettingsException(
+                "clients must log in, but any program that reaches the peer port could join and access all data: give "
+                    + $"all nodes {(MayRequirePassword ? $"the same {PeerPort.Secret}-file" : "mutual TLS")} "
+                    + $"(docs/operations/security.md), or set {PeerPort.ProtectedMode} = off");
+        }
+        if (password.Length == 0)
+            return (config, true);
         var added = ConfigurationFactory.ParseString($"""
             {Tcp}.hex-password = "{Convert.ToHexString(Encoding.UTF8.GetBytes(password))}"
             {Tcp}.require-password = {(isRequired ? "on" : "off")}
             """);
         return (added.WithFallback(config), !isRequired);
+    }
+
+    /// <summary>Whether a cluster needs a secret, because its clients are restricted without a password.</summary>
+    public static bool LacksSecret(Config config, NodeSettings settings) =>
+        !HasSecret(config) && ClientAccess.ReadPassword(config).Length == 0 && ClientAccess.IsRestricted(settings);
+
+    private static bool HasSecret(Config config) => config.GetString($"{Tcp}.secret", "") is { Length: > 0 };
+
+    private bool AdmitsNoPeer(NodeSettings settings)
+    {
+        if (!MayRequirePassword || ExpectsPeers)
+            return false;
+        var isPrivate = settings.Gateway is not { Listens: true } && !HasChosenPort;
+        return IsRedis || isPrivate || ClientAccess.IsRestricted(settings);
     }
 }

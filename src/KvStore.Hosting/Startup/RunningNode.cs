@@ -150,7 +150,7 @@ internal sealed class RunningNode : IAsyncDisposable
         var config = NodeGroup.WithRole(Config, group);
         if (_plan.Admission is { } admission)
         {
-            (config, var isOpen) = admission.Apply(config, settings.Gateway is { Listens: true });
+            (config, var isOpen) = admission.Apply(config, settings);
             settings = settings with { IsPeerPortOpen = isOpen };
         }
         var identity = _plan.Identity ?? NodeIdentity.Create();

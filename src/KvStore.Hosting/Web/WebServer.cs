@@ -77,7 +77,7 @@ internal sealed class WebServer : IAsyncDisposable
         _application.Use((context, next) => _connections.UseAsync(context.Features, () => GuardAsync(context, next)));
         foreach (var file in WebPage.Files)
             Map(file.Path, context => file.WriteAsync(context.Response));
-        var api = new ApiRouter(_application, new ApiAccess(settings.Api, node, time));
+        var api = new ApiRouter(_application, new ApiAccess(settings, node, time));
         SessionRoutes.MapTo(api);
         KeyRoutes.MapTo(api);
         CommandRoutes.MapTo(api);

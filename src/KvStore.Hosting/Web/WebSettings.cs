@@ -12,6 +12,10 @@ internal sealed record WebSettings(IPEndPoint EndPoint, IReadOnlyList<string> Ho
     /// <summary>Who may use the console and its API.</summary>
     public ApiMode Api { get; init; }
 
+    /// <summary>The setting that shows that other machines use the port; null if none does.</summary>
+    public string? SharedBy =>
+        !IPAddress.IsLoopback(EndPoint.Address) ? "kv.web.host" : Hosts.Count > 0 ? "kv.web.hosts" : null;
+
     /// <summary>Reads the settings; null when they turn it off.</summary>
     /// <exception cref="NodeSettingsException">A value is out of its range; the message names the setting.</exception>
     public static WebSettings? From(Config config)

@@ -34,6 +34,8 @@ internal sealed class ClusterAdministration(
         }
     }
 
+    public bool AwaitsJoin { get; init; }
+
     public long LastEvent => events.Last;
 
     /// <summary>A status as people write it.</summary>

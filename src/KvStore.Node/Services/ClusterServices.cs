@@ -34,7 +34,8 @@ internal sealed class ClusterServices
         (_node, Link, _log, _store) = (node, link, log, store);
         _startedAt = node.Time.GetTimestamp();
         var (line, replica) = (node.Runtime.Outside, shard.Replica);
-        _finder = new(ContactsOf(node, link.Cluster.SelfAddress, replica), () => link.Cluster, line, replica, logger);
+        var contacts = ContactsOf(node, link.Cluster.SelfAddress, replica);
+        _finder = new(contacts, () => link.Cluster, line, replica, logger);
         Healing = new SplitHealing(() => link.Cluster, _finder, line, replica, node.Endpoints, logger);
         _groups = shard.Replica.Groups;
         var settings = shard.Replica.Administration.Settings;
@@ -45,7 +46,10 @@ internal sealed class ClusterServices
         // Without the line, two sides that both survive would never find each other again.
         if (node.Runtime.Outside.IsOpen && !node.Runtime.HasDowningRule)
             _downing = GroupDowning.Create(node.Runtime.System.Settings.Config, logger);
-        Administration = new ClusterAdministration(() => link.Cluster, Events, Healing, _members, shard.Peers.NameOf);
+        Administration = new ClusterAdministration(() => link.Cluster, Events, Healing, _members, shard.Peers.NameOf)
+        {
+            AwaitsJoin = contacts.AwaitsJoin,
+        };
     }
 
     public ClusterLink Link { get; }

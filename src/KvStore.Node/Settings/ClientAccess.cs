@@ -35,6 +35,34 @@ public static class ClientAccess
         return password;
     }
 
+    /// <summary>Whether the configuration keeps out a client that has neither a password nor a certificate.</summary>
+    public static bool IsRestricted(NodeSettings settings)
+    {
+        ArgumentNullException.ThrowIfNull(settings);
+        if (settings.Gateway is { Tls.ClientCertificates: ClientCertificates.Required })
+            return true;
+        if (settings.Users.TryGetValue(User.Default, out var user))
+            return !user.IsOpen;
+        try
+        {
+            return UsersFile.Of(settings) is { } file && ReadDefault(file) is { IsOpen: false };
+        }
+        catch (NodeSettingsException)
+        {
+            // The stored users apply instead of an unusable file, and the node reports it.
+            return true;
+        }
+    }
+
+    /// <summary>Reads the ACL file as a new database would.</summary>
+    /// <exception cref="NodeSettingsException">It is missing or invalid.</exception>
+    public static void CheckUsersFile(NodeSettings settings)
+    {
+        ArgumentNullException.ThrowIfNull(settings);
+        if (UsersFile.Of(settings) is { } file)
+            _ = ReadFile(file, static _ => true);
+    }
+
     /// <summary>Default settings, but for those of <c>kv.clients</c>.</summary>
     /// <exception cref="NodeSettingsException">One is wrong; the message has no password.</exception>
     internal static NodeSettings Read(Config config, GatewaySettings gateway)
@@ -112,13 +140,16 @@ public static class ClientAccess
         return line is null ? null : new([line]);
     }
 
-    private static UserRules? ReadDefault(UsersFile file)
+    // Only its lines, because each password takes time.
+    private static UserRules? ReadDefault(UsersFile file) =>
+        ReadFile(file, static line => line.Contains(User.Default, StringComparison.Ordinal))
+            .GetValueOrDefault(User.Default);
+
+    private static IReadOnlyDictionary<string, UserRules> ReadFile(UsersFile file, Func<string, bool> isWanted)
     {
         try
         {
-            // Each password takes time.
-            var lines = file.Read().Where(static line => line.Contains(User.Default, StringComparison.Ordinal));
-            return ConfiguredUsers.ReadFile(StoreCommands.Table, lines).GetValueOrDefault(User.Default);
+            return ConfiguredUsers.ReadFile(StoreCommands.Table, file.Read().Where(isWanted));
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or FormatException)
         {

@@ -34,7 +34,12 @@ internal sealed partial class Authorization
             return false;
         if (spec.Has(CommandTraits.EndsLoading) && _replica.Definitions.IsConfirmed)
             return false;
+        if (session.User.Rules.IsOpen && _replica.Definitions.AreUsersUnknown && !IsAwaitedJoin(spec))
+            return true;
         // Once the disk is read, the node may load until an operator joins it to a cluster or removes a member.
         return _replica.Definitions.IsRestoring || _replica.Groups.AwaitsUsers;
     }
+
+    // Without it, such a node would never meet the users.
+    private bool IsAwaitedJoin(CommandSpec spec) => spec.Name == "kvcluster|join" && views.Cluster.AwaitsJoin;
 }

@@ -38,6 +38,9 @@ public sealed record AdministrationAnswer(string Text, bool IsRefused)
 /// </summary>
 public interface IClusterAdministration
 {
+    /// <summary>True if the node has neither seeds nor discovery, so that only a command can make it join.</summary>
+    bool AwaitsJoin => false;
+
     /// <summary>This node; its status is <c>removed</c> before it has joined and after it has left.</summary>
     ClusterMember Self { get; }
 

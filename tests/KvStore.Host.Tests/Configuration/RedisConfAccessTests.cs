@@ -15,16 +15,21 @@ public sealed class RedisConfAccessTests : IDisposable
     public void Dispose() => _conf.Dispose();
 
     [Theory]
-    [InlineData("requirepass a\nsave \"\"")]
-    [InlineData("user default off")]
-    [InlineData("port 0\nunixsocket s")]
-    [InlineData("tls-port 1\ntls-cert-file a.pem\ntls-ca-cert-file ca.pem")]
-    [InlineData("protected-mode no")]
-    public void The_peer_port_of_a_lone_node_is_closed(string text)
+    [InlineData("requirepass a\nsave \"\"", "closed")]
+    [InlineData("user default off", "refused")]
+    [InlineData("port 0\nunixsocket s", "open")]
+    [InlineData("tls-port 1\ntls-cert-file '{pfx}'\ntls-key-file-pass secret\ntls-ca-cert-file '{pem}'", "refused")]
+    [InlineData("protected-mode no", "open")]
+    public void The_peer_port_of_a_lone_node_is_closed(string text, string withSeeds)
     {
-        var arguments = _conf.Arguments(text) with { RemotingPort = 4054 };
+        var arguments = _conf.Arguments(new TlsFiles(_conf.PathOf(".")).In(text)) with { RemotingPort = 4054 };
         IsOpen(arguments).ShouldBeFalse();
-        IsOpen(arguments with { Seeds = ["127.0.0.1:4054"] }).ShouldBeTrue();
+
+        arguments = arguments with { Seeds = ["127.0.0.1:4054"] };
+        if (withSeeds == "refused")
+            Should.Throw<NodeSettingsException>(() => IsOpen(arguments)).Message.ShouldContain("secret-file");
+        else
+            IsOpen(arguments).ShouldBe(withSeeds == "open");
     }
 
     [Fact]
@@ -80,6 +85,6 @@ public sealed class RedisConfAccessTests : IDisposable
     private bool IsOpen(NodeArguments arguments)
     {
         var config = ConfigurationFactory.ParseString(HostConfiguration.Load(arguments, _conf.Variables, out var user));
-        return PeerAdmission.Of(user.Settings, user.IsRedis).Apply(config, hasGateway: true).IsOpen;
+        return PeerAdmission.Of(user.Settings, user.IsRedis).Apply(config, NodeSettings.From(config)).IsOpen;
     }
 }

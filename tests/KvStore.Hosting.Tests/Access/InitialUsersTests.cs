@@ -5,6 +5,8 @@ namespace KvStore.Hosting.Tests.Access;
 /// <summary>The ACL file gives a new database its users, and applies again when it has changed.</summary>
 public sealed class InitialUsersTests : IDisposable
 {
+    private const string Secret = "the secret of this test's cluster";
+
     private const string Users = "# users\r\nuser default off\r\nuser shop on >secret ~* +@all\r\n";
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("kvstore-users-");
@@ -64,6 +66,7 @@ public sealed class InitialUsersTests : IDisposable
         await using var joining = await KvNode.StartAsync(new()
         {
             Name = "joining",
+            Secret = Secret,
             InMemory = true,
             LoggerFactory = _log,
             Hocon = $"""
@@ -102,6 +105,7 @@ public sealed class InitialUsersTests : IDisposable
     private Task<KvNode> StartAsync() => KvNode.StartAsync(new()
     {
         DataFolder = _folder.FullName,
+        Secret = Secret,
         LoggerFactory = _log,
         Hocon = $"kv.clients.acl-file = \"{AclFile}\"",
     });

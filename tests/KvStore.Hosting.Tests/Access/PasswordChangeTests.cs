@@ -61,7 +61,8 @@ public sealed class PasswordChangeTests : IDisposable
     [Fact]
     public async Task Commands_change_a_configured_password_until_the_configuration_has_a_new_one()
     {
-        await using var cluster = await KvTestCluster.StartAsync(3, options => options.Password = _password);
+        await using var cluster = await KvTestCluster.StartAsync(
+            3, options => (options.Password, options.Secret) = (_password, new string('s', 32)));
 
         (await SendAsync(cluster[0].Node, "AUTH old", "ACL SETUSER default >both")).ShouldBe("+OK +OK");
         await AcceptEverywhereAsync(cluster, "both");

@@ -26,6 +26,9 @@ public sealed class Definitions
     // As of the last status of a serving peer.
     private bool _peerHasAny;
 
+    // Whether a serving peer has ever reported the same definitions.
+    private bool _hasMatchedPeer;
+
     // Null outside a draft.
     private DefinitionSet? _drafted;
 
@@ -53,6 +56,10 @@ public sealed class Definitions
     /// </summary>
     public bool IsRestoring => _context.Stage.IsRecovering
         || (IsDamaged && !IsConfirmed && HasRepairingPeer);
+
+    /// <summary>True on an empty replica until it has learnt the users of its database, or that it has none.</summary>
+    public bool AreUsersUnknown => _context.Stage is { IsComplete: false, LastCopy: LastCopy.None }
+        && !(_hasMatchedPeer || HasMap || IsDamaged || Current.Users.Any());
 
     /// <summary>True if the serving peers last reported these definitions, so no known change is missing.</summary>
     public bool MatchesPeers => _peers.Serving().All(peer => peer.DefinitionsHash == Current.Hash);
@@ -149,6 +156,7 @@ public sealed class Definitions
     {
         if (theirs.Ready)
             _peerHasAny = theirs.Users != DefinitionSet.Empty.Hash;
+        _hasMatchedPeer |= theirs.Ready && theirs.Users == Current.Hash;
         IsConfirmed |= IsDamaged && theirs.Ready && theirs.Users == Current.Hash
             && theirs.Generation == _peers.Registry.Generation;
         if (theirs.Users != Current.Hash && _context.Stage.IsComplete && !HasMap)

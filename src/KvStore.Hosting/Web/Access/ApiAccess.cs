@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Http;
 namespace KvStore.Hosting.Web.Access;
 
 /// <summary>Admits requests to the API, and connects them to the gateway as their user. Thread-safe.</summary>
-internal sealed class ApiAccess(ApiMode mode, NodeEndpoints node, TimeProvider time)
+internal sealed class ApiAccess(WebSettings settings, NodeEndpoints node, TimeProvider time)
 {
     private readonly LoginThrottle _throttle = new(time);
 
@@ -24,13 +24,14 @@ internal sealed class ApiAccess(ApiMode mode, NodeEndpoints node, TimeProvider t
     /// <summary>Checks where a request comes from.</summary>
     /// <exception cref="ApiException">The request is refused.</exception>
     public void CheckOrigin(HttpContext context) => new RequestPolicy(
-        mode,
+        settings.Api,
         node.Gateway?.Address ?? IPAddress.Loopback,
         NeedsLogin,
         Gateway.Tls is { Port: null },
         Gateway.Tls?.ClientCertificates ?? ClientCertificates.None)
     {
         IsSocketOnly = node is { Gateway: null, UnixSocket: not null },
+        SharedBy = settings.SharedBy,
     }.Check(context);
 
     /// <summary>True if a request claims no identity and needs none, so that there is nothing to verify.</summary>

@@ -32,6 +32,9 @@ internal sealed record RequestPolicy(
     /// <summary>True if the gateway has only a Unix socket, whose permissions may keep local users out.</summary>
     public bool IsSocketOnly { get; init; }
 
+    /// <summary>The setting that shares the web port with other machines; null for none.</summary>
+    public string? SharedBy { get; init; }
+
     /// <summary>Checks where a request comes from.</summary>
     /// <exception cref="ApiException">The request is refused.</exception>
     public void Check(HttpContext context)
@@ -48,7 +51,7 @@ internal sealed record RequestPolicy(
                 + "would bypass the socket's permissions; set kv.clients.password, or kv.web.api = open");
         }
         var isLoopback = context.Connection.RemoteIpAddress is { } remote && IPAddress.IsLoopback(Unmapped(remote));
-        var proxySign = isLoopback ? ProxySigns.Find(request) : null;
+        var proxySign = isLoopback ? FindProxySign(request) : null;
         if (Mode == ApiMode.Open || (isLoopback && proxySign is null))
             return;
         var cause = proxySign is null ? "" : $"; this request counts as a proxy's, because {proxySign}";
@@ -85,6 +88,11 @@ internal sealed record RequestPolicy(
     }
 
     private static IPAddress Unmapped(IPAddress address) => address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
+
+    // A tunnel or a sidecar leaves no sign in a request. So where others are expected, only a login can tell.
+    private string? FindProxySign(HttpRequest request) =>
+        ProxySigns.Find(request)
+        ?? (SharedBy is null || NeedsLogin ? null : $"{SharedBy} shares this port, and a tunnel would look local");
 
     private bool IsGatewayAt(IPAddress? local) =>
         local is not null

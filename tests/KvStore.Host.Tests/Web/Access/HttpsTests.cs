@@ -48,6 +48,7 @@ public sealed class HttpsTests : IDisposable
     {
         await using var node = await StartAsync("""
             kv.clients.users = ["node on ~* +@read +acl|whoami"]
+            kv.cluster.secret = ssssssssssssssssssssssssssssssss
             kv.gateway.tls { client-certificates = required, user-by-common-name = on }
             kv.gateway.tls.trusted-certificates-path = "{pem}"
             """);
