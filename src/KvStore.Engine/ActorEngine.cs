@@ -23,6 +23,9 @@ public static class ActorEngine
     /// <summary>Whether nodes host Petabridge.Cmd.</summary>
     public static bool HostsPetabridgeCmd => PbmHost.IsEnabled;
 
+    /// <summary>The settings that Akka.NET knows, with its own defaults.</summary>
+    public static HoconObject Reference => AkkaSettings.Reference;
+
     /// <summary>The engine's defaults, which depend on the transports that the user chose.</summary>
     public static HoconObject Defaults(HoconObject chosen)
     {

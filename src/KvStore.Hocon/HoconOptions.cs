@@ -34,9 +34,9 @@ public sealed class HoconOptions
         var path = name;
         if (!Path.IsPathRooted(name) && File.Exists(includingSource))
             path = Path.GetFullPath(name, Path.GetDirectoryName(Path.GetFullPath(includingSource))!);
-        if (!File.Exists(path))
+        if (!File.Exists(path) && File.Exists(path + ".conf"))
             path += ".conf";
-        return File.Exists(path) ? ReadFile(path) : null;
+        return Path.Exists(path) ? ReadFile(path) : null;
     }
 
     /// <summary>Reads a file.</summary>

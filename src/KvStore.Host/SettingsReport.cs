@@ -1,4 +1,5 @@
 using System.Collections;
+using KvStore.Engine;
 using KvStore.Hocon;
 using KvStore.Host.Configuration;
 using KvStore.Host.Lifetime;
@@ -8,6 +9,7 @@ using KvStore.Hosting.Configuration;
 using KvStore.Hosting.Web;
 using KvStore.Node;
 using KvStore.Node.Observation;
+using KvStore.Serving.Views.Settings;
 
 namespace KvStore.Host;
 
@@ -45,11 +47,15 @@ internal static class SettingsReport
         NodeArguments arguments, IDictionary environment, bool showsDefaults = true)
     {
         // All that a start reads, before anything is shown.
-        var config = ConfigurationFactory.ParseString(HostConfiguration.Load(arguments, environment));
-        _ = NodeSettings.From(config);
+        var config = ConfigurationFactory.ParseString(HostConfiguration.Load(arguments, environment, out var own));
+        var node = NodeSettings.From(config);
+        ClientAccess.CheckUsersFile(node);
+        _ = PeerAdmission.Of(own.Settings, own.IsRedis).Apply(config, node);
         _ = (WebSettings.From(config), MetricsExport.Collector(config), LogFormat.IsJson(config));
         var settings = new List<(string Path, string Value, string Origin)>();
-        Add(settings, HostConfiguration.Effective(arguments, environment), "");
+        var known = NodeConfiguration.Reference.WithFallback(NodeConfiguration.Defaults(own.Settings))
+            .WithFallback(ActorEngine.Reference);
+        Add(settings, HostConfiguration.Effective(arguments, environment), known, "");
         var hidden = showsDefaults ? 0 : settings.RemoveAll(static s => s.Origin == Default);
         var longest = settings.Select(static s => s.Path.Length + s.Value.Length).DefaultIfEmpty().Max();
         var width = Math.Min(longest, 60) + 3;
@@ -60,28 +66,25 @@ internal static class SettingsReport
     }
 
     private static void Add(
-        List<(string Path, string Value, string Origin)> settings, HoconObject parent, string prefix)
+        List<(string Path, string Value, string Origin)> settings, HoconObject parent, HoconNode? known, string prefix)
     {
         foreach (var (key, value) in parent.Entries)
         {
-            var path = prefix + key;
+            var (path, example) = (prefix + key, (known as HoconObject)?.FindKey(key));
             if (value is HoconObject { Keys.Count: > 0 } child)
-                Add(settings, child, path + ".");
+                Add(settings, child, example, path + ".");
             else
-                settings.Add((path, Shown(path, value), Origin(value.Position)));
+                settings.Add((path, Shown(path, Text(value), isKnown: example is not null), Origin(value.Position)));
         }
     }
 
-    private static string Shown(string path, HoconNode value) =>
-        IsSecret(path, value) ? "(not shown)" : Messages.WithoutPasswords(Text(value));
-
-    // Users' rules have passwords, a command's new name works like one, and a collector's address may have its token.
-    private static bool IsSecret(string path, HoconNode value) =>
-        Text(value) is not ("\"\"" or "[]")
-        && ((path == "kv.metrics.otlp" && Text(value).AsSpan().ContainsAny('@', '?'))
-            || path.EndsWith("password", StringComparison.Ordinal)
-            || path.EndsWith("secret", StringComparison.Ordinal)
-            || path is "kv.clients.users" or "kv.gateway.renamed-commands");
+    // A key of the user's own may hold a password for a substitution, and a collector's address may have its token.
+    private static string Shown(string path, string text, bool isKnown)
+    {
+        var hasToken = path == "kv.metrics.otlp" && text.AsSpan().ContainsAny('@', '?');
+        var isSecret = !isKnown || hasToken || RedisDirectives.SecretPaths.Contains(path, StringComparer.Ordinal);
+        return isSecret && text is not ("\"\"" or "[]") ? "(not shown)" : Messages.WithoutPasswords(text);
+    }
 
     private static string Text(HoconNode value) => value switch
     {

@@ -58,6 +58,9 @@ public static class RedisFiles
         if (isAof && AofManifest.Find(path) is { } manifest)
             return await new AofImport(node, log).RunAsync(manifest);
         await using var file = File.OpenRead(path);
+        // A device has the length 0, and would pass for an empty file.
+        if (isAof && file.SafeFileHandle.Type != FileHandleType.RegularFile)
+            throw new IOException("it is not a regular file");
         if (isAof)
             return await new AofImport(node, log).RunAsync([(path, file)]);
         using var source = new RdbFileSource(file);

@@ -6,6 +6,8 @@ public sealed class UserFileTests : IDisposable
 {
     private readonly string _path = Path.GetTempFileName();
 
+    private Config Config => NodeFixture.Configuration($"kv.clients.password-file = \"\"\"{_path}\"\"\"");
+
     public void Dispose() => File.Delete(_path);
 
     [Theory]
@@ -31,15 +33,14 @@ public sealed class UserFileTests : IDisposable
     }
 
     [Theory]
-    [InlineData("caf\u00e9\n", "caf\uFFFD")]
-    [InlineData("a\0\u0080b\r\n", "a\0\uFFFDb")]
+    [InlineData("caf\u00c3\u00a9\n", "caf\u00e9")]
+    [InlineData("a\0\u00ef\u00bf\u00bdb\r\n", "a\0\uFFFDb")]
     [InlineData("\u00ff\u00fep\0w\0\n\0", "pw")]
-    public void A_password_file_may_have_any_bytes(string bytes, string password)
+    public void A_password_file_may_have_any_characters(string bytes, string password)
     {
         File.WriteAllBytes(_path, Encoding.Latin1.GetBytes(bytes));
-        UserFile.ReadPassword(_path).ShouldBe(password);
-        var config = NodeFixture.Configuration($"kv.clients.password-file = \"\"\"{_path}\"\"\"");
-        Should.NotThrow(() => ClientAccess.ReadUsers(config));
+        ClientAccess.ReadPassword(Config).ShouldBe(password);
+        Should.NotThrow(() => ClientAccess.ReadUsers(Config));
     }
 
     [Theory]
@@ -51,6 +52,6 @@ public sealed class UserFileTests : IDisposable
     public void A_password_ends_with_its_last_line_that_is_not_blank(string text, string password)
     {
         File.WriteAllText(_path, text);
-        UserFile.ReadPassword(_path).ShouldBe(password);
+        ClientAccess.ReadPassword(Config).ShouldBe(password);
     }
 }

@@ -192,7 +192,7 @@ internal sealed record CommandLine : ConnectOptions
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
         {
             // The path may be the password itself.
-            var cause = File.Exists(path) ? error.Message : "there is no such file";
+            var cause = Path.Exists(path) ? error.Message : "there is no such file";
             throw new UsageException($"--password-file: {cause}");
         }
     }

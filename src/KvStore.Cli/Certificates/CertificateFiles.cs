@@ -63,10 +63,14 @@ internal static class CertificateFiles
 
     private static X509Certificate2Collection Read(string file)
     {
-        var found = new X509Certificate2Collection();
+        X509Certificate2Collection found;
         try
         {
-            found.ImportFromPemFile(file);
+            found = CertificateLoader.ReadPem(file);
+        }
+        catch (IOException error)
+        {
+            throw new IOException($"{file} can't be read: {error.Message}", error);
         }
         catch (CryptographicException error)
         {

@@ -49,7 +49,7 @@ public sealed partial class CommandSpec
     internal ScriptSource Script { get; init; }
 
     /// <summary>Whether the argument at an index may be a password, which no log or monitor may show.</summary>
-    internal Func<RequestArguments, int, bool>? IsSecret { get; init; }
+    internal ArgumentTest? IsSecret { get; init; }
 
     /// <summary>True for EVAL, FCALL and their variants.</summary>
     internal bool IsScript => Script != ScriptSource.None;

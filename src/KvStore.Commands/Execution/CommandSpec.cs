@@ -10,6 +10,9 @@ public delegate void CommandMethod(ref CommandContext context);
 /// <summary>Writes a command's reply from those of its groups. It may suspend the command, to run again.</summary>
 internal delegate void JoinMethod(IReadOnlyList<ReadOnlyMemory<byte>> parts, ref CommandContext context);
 
+/// <summary>Tests the argument of a call at an index.</summary>
+internal delegate bool ArgumentTest(in CommandContext context, int index);
+
 /// <summary>A command's role in a transaction.</summary>
 public enum TransactionRole
 {

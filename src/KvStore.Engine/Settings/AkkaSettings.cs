@@ -61,6 +61,9 @@ internal static class AkkaSettings
         return HoconDocument.Parse(reader.ReadToEnd(), name);
     }
 
+    /// <summary>The settings that the packages know.</summary>
+    public static HoconObject Reference => Packages.Value;
+
     /// <summary>Returns <paramref name="chosen"/> with values that Akka.NET can read.</summary>
     /// <param name="chosen">The user's settings.</param>
     /// <param name="defaults">The engine's own, which add keys to those of the packages.</param>

@@ -1,6 +1,7 @@
 using System.Text;
 using KvStore.Commands.Values;
 using KvStore.Hocon;
+using KvStore.Hosting.Configuration;
 using KvStore.Serving.Views.Settings;
 
 namespace KvStore.Host.RedisConf;
@@ -17,8 +18,12 @@ internal sealed class DirectiveReader(string? imageFolder = null)
     // Ends a cycle of includes, and bounds the recursion.
     private const int MaxIncludes = 256;
 
+    // Far more than any configuration has. Translating them takes quadratic time.
+    private const int MaxDirectives = 10_000;
+
     private readonly List<Directive> _directives = [];
     private int _includes;
+    private long _includedChars;
 
     public IReadOnlyList<Directive> Directives => _directives;
 
@@ -69,6 +74,8 @@ internal sealed class DirectiveReader(string? imageFolder = null)
                 ? "the line contains an unusual space, such as a no-break space; use plain spaces"
                 : "unknown directive; correct or remove the line. Give KvStore's own settings with --set");
         }
+        if (RedisDirectives.Find(directive.Name) is { IsSecret: true } && directive.Values.Any(SecretSettings.IsLossy))
+            throw directive.Error(SecretSettings.LossyText);
         if (directive.Name == "include")
         {
             Include(directive);
@@ -80,6 +87,8 @@ internal sealed class DirectiveReader(string? imageFolder = null)
                 ? Path.GetFullPath(directive.Text, Folder)
                 : throw directive.Error("names a folder that does not exist, or that this user cannot reach");
         }
+        if (_directives.Count == MaxDirectives)
+            throw new HoconException(directive.Position, $"more than {MaxDirectives} directives; check the file");
         _directives.Add(directive);
     }
 
@@ -92,7 +101,10 @@ internal sealed class DirectiveReader(string? imageFolder = null)
             {
                 if (++_includes > MaxIncludes)
                     throw include.Error($"reads more than {MaxIncludes} files; check whether a file includes itself");
-                AddFile(path, ReadFile(path, include.Position));
+                var text = ReadFile(path, include.Position);
+                if ((_includedChars += text.Length) > UserFile.MaxBytes)
+                    throw include.Error($"reads more than {UserFile.MaxBytes >> 20} MiB; check which files it names");
+                AddFile(path, text);
             }
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)

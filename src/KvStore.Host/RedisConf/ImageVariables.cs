@@ -46,7 +46,10 @@ internal sealed class ImageVariables(IDictionary environment)
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            throw new HoconException(namedAt, "the file does not exist, or the container's user cannot read it");
+            // Only the path of a file that exists is certainly no secret.
+            throw new HoconException(namedAt, error is IOException && Path.Exists(path)
+                ? $"the file cannot be read: {error.Message}"
+                : "the file does not exist, or the container's user cannot read it");
         }
     }
 }

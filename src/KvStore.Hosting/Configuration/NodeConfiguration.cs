@@ -25,6 +25,7 @@ internal static class NodeConfiguration
         SettingShapes.ThrowIfWrong(chosen, Reference);
         var translated = ActorEngine.Translate(chosen);
         CheckTypes(chosen);
+        SecretSettings.ThrowIfAltered(chosen);
         var transport = ActorEngine.Transport(chosen);
         TlsCheck.ThrowIfWrong(chosen, transport.HonoursTls, transport.Title);
         var secret = PeerPort.Settle(chosen, commandLine, transport.SecretSetting, transport.Title);

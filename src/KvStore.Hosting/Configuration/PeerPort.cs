@@ -102,7 +102,7 @@ internal static class PeerPort
         var position = chosen.Find(fileKey)!.Position;
         try
         {
-            return (File.ReadAllText(path).Trim(), position);
+            return (UserFile.ReadPassword(path).Trim(), position);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -67,8 +67,7 @@ internal sealed record AccessOptions
     {
         if (Authorities is null)
             return null;
-        var trusted = new X509Certificate2Collection();
-        trusted.ImportFromPemFile(Authorities);
+        var trusted = CertificateLoader.ReadPem(Authorities);
         return (_, certificate, sent, errors) =>
         {
             // That the system does not know the authority is what this is for; another host's certificate is refused.

@@ -20,7 +20,9 @@ internal static class ConfigurationFile
     {
         lock (Gate)
         {
-            var text = File.ReadAllLines(path).ToList();
+            var text = UserFile.ReadLines(path).ToList();
+            if (text[^1].Length == 0)
+                text.RemoveAt(text.Count - 1);
             if (text.Exists(static l => l.TrimStart().StartsWith('{')))
                 throw new IOException("cannot rewrite a file whose root object is in braces");
             TextFile.Replace(path, Merge(text, settings));

@@ -31,7 +31,7 @@ internal static class SlowCommand
 
     /// <summary>True where argument <paramref name="index"/> may be a name or a password.</summary>
     public static bool IsSecret(ref readonly CommandContext context, int index) =>
-        context.Spec.IsSecret?.Invoke(context.Arguments, index) == true;
+        context.Spec.IsSecret?.Invoke(in context, index) == true;
 
     /// <summary>The bytes of the request as RESP, and of its arguments alone.</summary>
     public static (long Request, long Arguments) SizeOf(ref readonly CommandContext context)

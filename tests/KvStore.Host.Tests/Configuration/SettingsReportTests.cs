@@ -35,6 +35,18 @@ public sealed class SettingsReportTests : IDisposable
     }
 
     [Fact]
+    public void A_key_that_no_table_knows_is_not_shown()
+    {
+        var file = Path.Combine(_folder.FullName, "node.conf");
+        File.WriteAllText(file, "pw = hidden\nkv.clients.password = ${pw}\nakka.cluster.gossip-time-to-live = 3s");
+
+        var lines = Lines(file, []);
+
+        string.Join('\n', lines).ShouldNotContain("hidden");
+        Line(lines, "akka.cluster.gossip-time-to-live").ShouldContain("3s");
+    }
+
+    [Fact]
     public void A_terminal_gets_the_chosen_settings_and_the_number_of_the_others()
     {
         var arguments = new NodeArguments(null, null, null, null, [], ["kv.gateway.port=3"]);

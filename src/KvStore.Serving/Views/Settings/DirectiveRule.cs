@@ -29,6 +29,9 @@ public sealed record DirectiveRule(string Name, DirectiveEffect Effect)
     /// <summary>The setting that it becomes; null if there is no single one.</summary>
     public string? Path { get; init; }
 
+    /// <summary>Whether its value is a login or may contain one, so that nothing logs or shows it.</summary>
+    public bool IsSecret { get; init; }
+
     /// <summary>What happens instead, or what to use.</summary>
     public string Instead { get; init; } = "";
 

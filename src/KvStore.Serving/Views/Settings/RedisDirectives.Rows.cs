@@ -29,9 +29,9 @@ public static partial class RedisDirectives
         cluster-slot-stats-enabled crash-log-enabled crash-memcheck-enabled debug-context
         dual-channel-replication-enabled dynamic-hz events-per-io-thread extended-redis-compatibility gopher-enabled hz
         ignore-warnings jemalloc-bg-thread latency-tracking lazyfree-lazy-eviction lazyfree-lazy-expire
-        lazyfree-lazy-server-del lazyfree-lazy-user-del lazyfree-lazy-user-flush lookahead masterauth masteruser
+        lazyfree-lazy-server-del lazyfree-lazy-user-del lazyfree-lazy-user-flush lookahead
         max-new-connections-per-cycle max-new-tls-connections-per-cycle maxmemory-eviction-tenacity maxmemory-samples
-        no-appendfsync-on-rewrite oom-score-adj oom-score-adj-values primaryauth primaryuser proc-title-template
+        no-appendfsync-on-rewrite oom-score-adj oom-score-adj-values proc-title-template
         propagation-error-behavior rdb-del-sync-files rdb-save-incremental-fsync rdbcompression repl-backlog-size
         repl-backlog-ttl repl-disable-tcp-nodelay repl-diskless-load repl-diskless-sync repl-diskless-sync-delay
         repl-diskless-sync-max-replicas repl-ping-replica-period repl-timeout replica-full-sync-buffer-limit
@@ -59,10 +59,30 @@ public static partial class RedisDirectives
         zset-
         """;
 
+    // Secret settings that no directive stands for.
+    private const string OwnSecretPaths = """
+        kv.cluster.secret kv.cluster.accepted-secret akka.remote.dot-netty.tcp.ssl.certificate.password
+        """;
+
     private static IEnumerable<DirectiveRule> AllRows() =>
     [
+        .. SecretRows().Select(static rule => rule with { IsSecret = true }),
         .. HonouredRows(), .. DifferingRows(), .. UnsupportedRows(),
         .. Words(TuningNames).Select(static name => new DirectiveRule(name, DirectiveEffect.Tunes)),
+    ];
+
+    // A command's new name works like a password.
+    private static DirectiveRule[] SecretRows() =>
+    [
+        Applies("rename-command", "kv.gateway.renamed-commands"),
+        Applies("requirepass", "kv.clients.password"),
+        Applies("tls-client-key-file-pass", $"{PeerClient}.password"),
+        Applies("tls-key-file-pass", $"{Tls}.password"),
+        Applies("user", "kv.clients.users"),
+        new("masterauth", DirectiveEffect.Tunes),
+        new("masteruser", DirectiveEffect.Tunes),
+        new("primaryauth", DirectiveEffect.Tunes),
+        new("primaryuser", DirectiveEffect.Tunes),
     ];
 
     private static DirectiveRule[] HonouredRows() =>
@@ -93,10 +113,8 @@ public static partial class RedisDirectives
         Applies("port", "kv.gateway.port"),
         Applies("protected-mode", "kv.gateway.protected-mode"),
         Applies("proto-max-bulk-len", "kv.limits.value"),
-        Applies("rename-command"),
         Applies("replica-announce-ip", "kv.gateway.advertised-host"),
         Applies("replica-announce-port", "kv.gateway.advertised-port"),
-        Applies("requirepass", "kv.clients.password"),
         Applies("save", "kv.rdb.save"),
         Applies("tcp-keepalive", "kv.gateway.tcp-keepalive"),
         Applies("timeout", "kv.gateway.idle-timeout"),
@@ -106,14 +124,11 @@ public static partial class RedisDirectives
         Applies("tls-cert-file", $"{Tls}.certificate-path"),
         Applies("tls-client-cert-file", $"{PeerClient}.path"),
         Applies("tls-client-key-file", $"{PeerClient}.key-path"),
-        Applies("tls-client-key-file-pass", $"{PeerClient}.password"),
         Applies("tls-key-file", $"{Tls}.key-path"),
-        Applies("tls-key-file-pass", $"{Tls}.password"),
         Applies("tls-port", $"{Tls}.port"),
         Applies("tracking-table-max-keys", "kv.limits.tracked-keys"),
         Applies("unixsocket", "kv.gateway.unix-socket"),
         Applies("unixsocketperm", "kv.gateway.unix-socket-mode"),
-        Applies("user"),
     ];
 
     private static DirectiveRule[] DifferingRows() =>

@@ -21,11 +21,15 @@ public static partial class RedisDirectives
     /// <summary>Parts of the names of those that only concern threads, garbage collection or the cluster bus.</summary>
     private static readonly string[] ModuleTuning = ["thread", "worker", "-gc", "libmr", "conn-per-shard", "password"];
 
-    /// <summary>Parts of the names whose values are logins, also of those that are mistyped or yet to come.</summary>
-    private static readonly string[] SecretParts = ["pass", "secret", "token", "master", "primary"];
-
     /// <summary>The rows.</summary>
     public static IReadOnlyCollection<DirectiveRule> All => Rules.Values;
+
+    /// <summary>The settings whose values nothing may log or show.</summary>
+    public static IReadOnlyList<string> SecretPaths { get; } =
+    [
+        .. All.Where(static rule => rule.IsSecret).Select(static rule => rule.Path).OfType<string>(),
+        .. Words(OwnSecretPaths),
+    ];
 
     /// <summary>The rule for a name in any case, or for its former name; null if there is none.</summary>
     public static DirectiveRule? Find(string name)
@@ -56,9 +60,14 @@ public static partial class RedisDirectives
         return Find(name) is not null || HasPrefix(name.ToLowerInvariant(), Families);
     }
 
-    /// <summary>Whether the value of a name must stay out of logs.</summary>
-    internal static bool MayBeSecret(string name) => name.EndsWith("auth", StringComparison.OrdinalIgnoreCase)
-        || Array.Exists(SecretParts, part => name.Contains(part, StringComparison.OrdinalIgnoreCase));
+    /// <summary>Whether a value may be logged. An unknown name may be that of a mistyped or a future secret.</summary>
+    internal static bool MayShow(string name, SettingTable table)
+    {
+        var canonical = Canonical(name);
+        if (Rules.GetValueOrDefault(canonical) is { } rule)
+            return !rule.IsSecret;
+        return StartOnly.Contains(canonical) || (table.Find(name) ?? table.Find(canonical)) is not null;
+    }
 
     /// <summary>What CONFIG SET changes under a name; null if the name is unknown.</summary>
     /// <param name="name">The name.</param>
