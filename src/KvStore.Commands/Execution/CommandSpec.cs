@@ -11,7 +11,7 @@ public delegate void CommandMethod(ref CommandContext context);
 internal delegate void JoinMethod(IReadOnlyList<ReadOnlyMemory<byte>> parts, ref CommandContext context);
 
 /// <summary>Tests the argument of a call at an index.</summary>
-internal delegate bool ArgumentTest(in CommandContext context, int index);
+internal delegate bool ArgumentTest(ref readonly CommandContext context, int index);
 
 /// <summary>A command's role in a transaction.</summary>
 public enum TransactionRole

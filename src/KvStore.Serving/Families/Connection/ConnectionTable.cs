@@ -48,7 +48,7 @@ internal static class ConnectionTable
         new(Group, "auth", -2, Handshake | ConstantTime, NoKey, ConnectionCommands.Auth)
         {
             Traits = CommandTraits.Status,
-            IsSecret = static (in _, index) => index > 0,
+            IsSecret = static (ref readonly _, index) => index > 0,
             Syntax = "[username] password",
             Summary = "Authenticate to the server",
             Difference = "A wrong password is answered after 0.3 s; in a transaction it closes the connection.",
@@ -83,7 +83,7 @@ internal static class ConnectionTable
             Reach = Reach.Session,
             Traits = CommandTraits.Resumes | CommandTraits.NeedsNoPermission | CommandTraits.SkipsSelectedDatabase
                 | CommandTraits.EndsPause,
-            IsSecret = static (in _, index) => index == 1,
+            IsSecret = static (ref readonly _, index) => index == 1,
             Syntax = "id [first count [milliseconds]]",
             Summary = "Begin a session whose commands run once, or resume it with its unanswered commands",
         },

@@ -59,7 +59,7 @@ internal static class UserTable
         new(Group, "acl|setuser", -3, ForOperators | Defines, NoKey, AclChangeCommands.SetUser)
         {
             Traits = CommandTraits.Audited,
-            IsSecret = static (in _, index) => index > 1,
+            IsSecret = static (ref readonly _, index) => index > 1,
             Syntax = "username [rule [rule ...]]",
             Summary = "Modify or create the rules for a specific ACL user",
             Since = "6.0.0",
