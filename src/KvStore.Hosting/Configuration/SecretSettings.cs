@@ -12,6 +12,7 @@ internal static class SecretSettings
     /// <summary>Whether a text has lost bytes: .NET replaces the invalid ones in variables and arguments.</summary>
     public static bool IsLossy(string text) => text.EnumerateRunes().Contains(Rune.ReplacementChar);
 
+    /// <summary>Checks every secret setting.</summary>
     /// <exception cref="HoconException">Different values would count as the same; the message quotes none.</exception>
     public static void ThrowIfAltered(HoconObject chosen)
     {
