@@ -4,8 +4,8 @@ source .ci/seeded.sh
 
 step install 20m "install the servers and tools that are missing"
 step_install() {
-  install_packages etcd-server iproute2 libfaketime memcached netcat-openbsd openssl python3 redis-server redis-tools \
-    snowball-data && install_newer_redis
+  install_packages btrfs-progs e2fsprogs etcd-server iproute2 libfaketime memcached netcat-openbsd openssl python3 \
+    redis-server redis-tools snowball-data xfsprogs && install_newer_redis
 }
 
 step build 20m "build the solution with analyzers"

@@ -16,7 +16,10 @@ internal sealed class DiskMount(SimulatedDisk disk) : IRepairableDisk, IHistoryD
     public ulong Boot => disk.Boot;
 
     /// <inheritdoc/>
-    public long FreeBytes => disk.FreeBytes;
+    public long FreeBytes => disk.ReportsLate ? disk.Capacity : disk.FreeBytes + disk.WithheldBytes;
+
+    /// <inheritdoc/>
+    public long SizeBytes => Math.Max(disk.Capacity, disk.UsedBytes) + disk.WithheldBytes;
 
     /// <inheritdoc/>
     public Action<DiskDone>? Completed { get; set; }

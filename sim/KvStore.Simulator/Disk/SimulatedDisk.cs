@@ -53,6 +53,12 @@ internal sealed partial class SimulatedDisk
     /// <summary>The part of <see cref="Capacity"/> that other programs' files take.</summary>
     public long ForeignBytes { get; set; }
 
+    /// <summary>Space that is reported as free and never given, as under a quota.</summary>
+    public long WithheldBytes { get; set; }
+
+    /// <summary>True if it reports nothing as used, as btrfs does until its next commit.</summary>
+    public bool ReportsLate { get; set; }
+
     /// <summary>The bytes of all current files, reserved ones included.</summary>
     public long UsedBytes => _folder.Bytes;
 
@@ -174,7 +180,7 @@ internal sealed partial class SimulatedDisk
     private IOException Full()
     {
         Counters.FullWrites++;
-        return new IOException(NoSpace);
+        return new IOException(NoSpace, hresult: 28);
     }
 
     private void EndStall()

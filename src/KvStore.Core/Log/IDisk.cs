@@ -21,6 +21,9 @@ public interface IDisk : IDisposable
     /// </summary>
     long FreeBytes { get; }
 
+    /// <summary>The size of the whole file system; <see cref="long.MaxValue"/> where it does not say.</summary>
+    long SizeBytes => long.MaxValue;
+
     /// <summary>
     /// Called once for every request that was submitted, on another thread or in virtual time: the owner turns it into
     /// a message. Set before the first <see cref="Submit"/>.

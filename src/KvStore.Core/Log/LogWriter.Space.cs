@@ -31,6 +31,9 @@ public sealed partial class LogWriter
     /// </summary>
     public long SparedBytes { get; set; }
 
+    /// <summary>Space that the disk reports as free, and has refused to give.</summary>
+    public long WithheldBytes { get; set; }
+
     /// <summary>Why the log has no next segment and is on its reserve; null otherwise.</summary>
     public string? Shortage { get; private set; }
 
@@ -90,7 +93,7 @@ public sealed partial class LogWriter
 
     private bool TrySizeSegment(out long sizeBytes)
     {
-        var free = _disk.FreeBytes;
+        var free = Math.Max(0, _disk.FreeBytes - WithheldBytes);
         // What has waited for the disk goes into the current segment at once, whatever the size of that.
         var waitingBytes = Math.Clamp(Written.Offset + BufferedBytes - _size, 0, BufferedBytes);
         var room = free - SnapshotBytes - (SnapshotBytes > 0 ? waitingBytes : 0);

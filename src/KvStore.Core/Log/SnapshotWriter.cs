@@ -82,6 +82,9 @@ public sealed class SnapshotWriter : IDisposable
     /// <summary>Why the last snapshot failed; null when it did not. The log is not touched by it.</summary>
     public Exception? Error { get; private set; }
 
+    /// <summary>The free space that the disk reported at that failure, before the file was deleted.</summary>
+    public long FreeBytesAtError { get; private set; }
+
     /// <summary>
     /// Begins a snapshot of a state that has everything before <paramref name="replayFrom"/> applied.
     /// </summary>
@@ -284,7 +287,7 @@ public sealed class SnapshotWriter : IDisposable
 
     private void Fail(Exception? error)
     {
-        Error = error;
+        (Error, FreeBytesAtError) = (error, _disk.FreeBytes);
         _log.HasSnapshot = false;
         _log.Counters.SnapshotsFailed++;
         _file?.Dispose();

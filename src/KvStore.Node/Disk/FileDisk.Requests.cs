@@ -50,7 +50,7 @@ public sealed partial class FileDisk
                 file.OnSynced();
                 return null;
             case TrimFile { File: OpenFile file, Length: var length }:
-                RandomAccess.SetLength(file.Handle, length);
+                _space.Trim(file.Handle, length);
                 FileSync.SyncFile(file.Handle, file.Name);
                 return null;
             case PublishFile { File: OpenFile file, Name: var name }:
@@ -61,7 +61,7 @@ public sealed partial class FileDisk
             case DeleteFile { Name: var name } deletion:
                 if (deletion.KeptAtMs is { } nowMs)
                     _history.Keep(name, nowMs);
-                File.Delete(PathOf(name));
+                _space.Delete(PathOf(name));
                 break;
             default:
                 throw new NotSupportedException($"{request.GetType().Name} is no request of a disk.");
@@ -79,11 +79,15 @@ public sealed partial class FileDisk
         try
         {
             if (create.ReserveBytes > 0)
-                SystemCalls.Reserve(handle, create.Name, create.ReserveBytes);
+                _space.Reserve(handle, create.Name, create.ReserveBytes);
             RandomAccess.Write(handle, create.Head.Span, 0);
             FileSync.SyncFile(handle, create.Name);
             FileSync.SyncFolder(_folderHandle, Folder);
-            return new OpenFile(create.Name, handle, (create.Head.Length, create.ReserveBytes)) { History = _history };
+            return new OpenFile(create.Name, handle, (create.Head.Length, create.ReserveBytes))
+            {
+                History = _history,
+                Space = _space,
+            };
         }
         catch
         {

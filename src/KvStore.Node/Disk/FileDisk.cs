@@ -23,6 +23,7 @@ public sealed partial class FileDisk : IRepairableDisk, IHistoryDisk
     private readonly SafeFileHandle _lock;
     private readonly SafeFileHandle? _folderHandle;
     private readonly Thread _thread;
+    private readonly FileSpace _space;
     private readonly HistoryFolder _history;
     private readonly Doorbell _doorbell;
     private readonly FileReaders _shortReads;
@@ -47,7 +48,8 @@ public sealed partial class FileDisk : IRepairableDisk, IHistoryDisk
         _time = time ?? TimeProvider.System;
         Folder = Path.GetFullPath(folder);
         _lock = FolderLock.Take(Folder);
-        _history = new(Folder);
+        _space = new(Folder);
+        _history = new(Folder, _space);
         (_shortReads, _longReads) = (new(Complete, _time), new(Complete, _time));
         WasUsed = File.Exists(PathOf(FolderIdentity.Name));
         try
@@ -81,6 +83,9 @@ public sealed partial class FileDisk : IRepairableDisk, IHistoryDisk
 
     /// <inheritdoc/>
     public long FreeBytes => _history.FreeBytes;
+
+    /// <inheritdoc/>
+    public long SizeBytes => _space.SizeBytes;
 
     /// <inheritdoc/>
     public Action<DiskDone>? Completed { get; set; }
@@ -118,7 +123,7 @@ public sealed partial class FileDisk : IRepairableDisk, IHistoryDisk
             var handle = OpenHandle(name, FileMode.Create);
             File.Delete(PathOf(name));
             SystemCalls.DisableReadAhead(handle);
-            return new OpenFile(name, handle) { History = _history };
+            return new OpenFile(name, handle) { History = _history, Space = _space };
         }
         catch (UnauthorizedAccessException error)
         {
@@ -260,6 +265,9 @@ public sealed partial class FileDisk : IRepairableDisk, IHistoryDisk
         {
             failure = error;
         }
+        // Before the owner hears of the change, and never on its thread.
+        if (Thread.CurrentThread == _thread)
+            _space.Settle();
         if (request is not Hint)
             Completed?.Invoke(new DiskDone(request, file, failure));
     }

@@ -8,6 +8,7 @@ internal sealed class HistoryFolder : IHistoryFolder
 {
     private readonly string _current;
     private readonly string _kept;
+    private readonly FileSpace _space;
 
     // The disk's thread changes the folder, and so does any thread whose write finds the disk full.
     private readonly Lock _changing = new();
@@ -17,9 +18,9 @@ internal sealed class HistoryFolder : IHistoryFolder
     private long _freeBeforeDeletion = long.MaxValue;
     private int _deletions;
 
-    public HistoryFolder(string dataFolder)
+    public HistoryFolder(string dataFolder, FileSpace space)
     {
-        (_current, _kept) = (dataFolder, Path.Combine(dataFolder, LogFormat.HistoryFolder));
+        (_current, _kept, _space) = (dataFolder, Path.Combine(dataFolder, LogFormat.HistoryFolder), space);
         Try(Measure);
     }
 
@@ -30,17 +31,12 @@ internal sealed class HistoryFolder : IHistoryFolder
     {
         get
         {
-            try
-            {
-                var deletions = Volatile.Read(ref _deletions);
-                var (most, kept) = (Volatile.Read(ref _freeBeforeDeletion), Bytes);
-                var free = Math.Min(most, new DriveInfo(_current).AvailableFreeSpace + kept);
-                return deletions == Volatile.Read(ref _deletions) ? free : FreeBytes;
-            }
-            catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
-            {
-                return long.MaxValue;
-            }
+            var deletions = Volatile.Read(ref _deletions);
+            var (most, kept) = (Volatile.Read(ref _freeBeforeDeletion), Bytes);
+            var free = _space.FreeBytes;
+            if (free == long.MaxValue)
+                return free;
+            return deletions == Volatile.Read(ref _deletions) ? Math.Min(most, free + kept) : FreeBytes;
         }
     }
 
@@ -69,9 +65,10 @@ internal sealed class HistoryFolder : IHistoryFolder
             {
                 Volatile.Write(ref _freeBeforeDeletion, FreeBytes);
                 Interlocked.Increment(ref _deletions);
-                paths.ForEach(File.Delete);
+                paths.ForEach(_space.Delete);
                 if (paths.Count > 0)
                     FileSync.SyncFolderOf(paths[0]);
+                _space.Settle();
             }
             finally
             {

@@ -39,6 +39,7 @@ internal sealed class OpenFile(string name, SafeFileHandle handle, (long From, l
 
     // The owner's alone. No byte at or behind the first was written; the others are counts.
     private long _unwrittenFrom = reserved.From;
+    private long _allocatedBytes = reserved.To;
     private long _bytesSinceSync;
     private long _bytesOfLastSync = long.MaxValue;
 
@@ -57,6 +58,9 @@ internal sealed class OpenFile(string name, SafeFileHandle handle, (long From, l
 
     /// <summary>The files to delete when a write finds the disk full.</summary>
     public HistoryFolder? History { get; init; }
+
+    /// <summary>Allocates the blocks by which a new file grows.</summary>
+    public FileSpace? Space { get; init; }
 
     private bool IsSyncedOften => Math.Max(_bytesOfLastSync, _bytesSinceSync) <= SmallSyncBytes;
 
@@ -107,6 +111,8 @@ internal sealed class OpenFile(string name, SafeFileHandle handle, (long From, l
             if (IsSyncedOften && _unwrittenFrom < reserved.To)
                 WriteZerosAhead();
         }
+        if (Space is not null && offset + bytes.Length > _allocatedBytes)
+            _allocatedBytes = Space.Extend(handle, _allocatedBytes, offset, bytes.Length);
         WriteWithRoom(bytes, offset);
     }
 
@@ -124,8 +130,10 @@ internal sealed class OpenFile(string name, SafeFileHandle handle, (long From, l
     /// <inheritdoc/>
     public void Cut(long length)
     {
-        if (length < Length)
-            RandomAccess.SetLength(handle, length);
+        if (length >= Length)
+            return;
+        RandomAccess.SetLength(handle, length);
+        _allocatedBytes = Math.Min(_allocatedBytes, length);
     }
 
     /// <inheritdoc/>

@@ -14,6 +14,14 @@ internal static partial class SystemCalls
     private const int RandomReads = 1; // POSIX_FADV_RANDOM
     private const int Needed = 3; // POSIX_FADV_WILLNEED
     private const int NotNeeded = 4; // POSIX_FADV_DONTNEED
+    private const int KeepLength = 1; // FALLOC_FL_KEEP_SIZE
+    private const uint GetFlags = 0x80086601; // FS_IOC_GETFLAGS
+    private const uint SetFlags = 0x40086602; // FS_IOC_SETFLAGS
+    private const long NoCopyOnWrite = 0x00800000; // FS_NOCOW_FL
+    private const long Compressed = 0x00000004; // FS_COMPR_FL
+    private const long NeverCompressed = 0x00000400; // FS_NOCOMP_FL
+    private const uint StartCommit = 0x80089418; // BTRFS_IOC_START_SYNC
+    private const uint AwaitCommit = 0x40089416; // BTRFS_IOC_WAIT_SYNC
 
     /// <summary>See random(4).</summary>
     private const string BootPath = "/proc/sys/kernel/random/boot_id";
@@ -67,6 +75,36 @@ internal static partial class SystemCalls
         RandomAccess.SetLength(file, bytes);
     }
 
+    /// <summary>Asks Linux for the blocks of a range, without changing the file's length.</summary>
+    public static bool TryAllocate(SafeFileHandle file, long offset, long bytes) =>
+        fallocate(file, KeepLength, offset, bytes) == 0;
+
+    /// <summary>Asks btrfs not to copy the blocks of a still empty file on write, as <c>chattr +C</c> does.</summary>
+    public static void WriteInPlace(SafeFileHandle file)
+    {
+        var flags = 0L;
+        if (ioctl(file, GetFlags, ref flags) != 0)
+            return;
+        flags = (flags | NoCopyOnWrite) & ~(Compressed | NeverCompressed);
+        _ = ioctl(file, SetFlags, ref flags);
+    }
+
+    /// <summary>Asks btrfs to commit its transaction. Unlike syncfs, that writes no other program's data.</summary>
+    public static void CommitBtrfs(string folder)
+    {
+        try
+        {
+            using var handle = FileSync.OpenFolder(folder)!;
+            var transaction = 0L;
+            if (ioctl(handle, StartCommit, ref transaction) == 0)
+                _ = ioctl(handle, AwaitCommit, ref transaction);
+        }
+        catch (IOException)
+        {
+            // It commits by itself later.
+        }
+    }
+
     /// <summary>Asks Linux to drop the clean pages of a file before an offset. A refusal is harmless.</summary>
     public static void DropCached(SafeFileHandle file, long end)
     {
@@ -93,6 +131,12 @@ internal static partial class SystemCalls
 
     [LibraryImport("libc")]
     private static partial int posix_fallocate(SafeFileHandle file, long offset, long length);
+
+    [LibraryImport("libc")]
+    private static partial int fallocate(SafeFileHandle file, int mode, long offset, long length);
+
+    [LibraryImport("libc")]
+    private static partial int ioctl(SafeFileHandle file, nuint request, ref long argument);
 
     [LibraryImport("libc")]
     private static partial int posix_fadvise(SafeFileHandle file, long offset, long length, int advice);

@@ -1,6 +1,7 @@
 using KvStore.Core.Log;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Entries;
+using KvStore.Node.Disk;
 
 namespace KvStore.Node.Log;
 
@@ -17,6 +18,9 @@ namespace KvStore.Node.Log;
 // writes that add data. Its reserve may grow by a quarter of the free space, plus what deletions have freed. The last
 // 64 KiB are kept for FLUSHALL and its snapshot. A start without room for a segment creates an empty one, and frees the
 // unused end of the last.
+//
+// A disk may give less than it reports, as under a quota. If snapshots keep finding it full, its size is what the files
+// took then. That holds until a restart, or until one of the snapshots that are still tried takes more.
 
 /// <summary>
 /// Divides the disk into equal parts for the last snapshot, the log and the next snapshot. One is the data's ceiling.
@@ -51,8 +55,15 @@ internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWr
     private bool _isTooFull;
     private long _freeingUntilMs;
 
+    // The size at which the disk has refused snapshots, and the files beside the running or last one.
+    private long _grantedBytes = long.MaxValue;
+    private long _besideBytes;
+
     /// <summary>True if the next snapshot fits in the free space.</summary>
     public bool Fits { get; private set; }
+
+    /// <summary>True if it fits in the space that the disk reports, whatever that has refused before.</summary>
+    public bool MayFit { get; private set; }
 
     /// <summary>True if the log is about to reach the snapshot's space, so a running snapshot should hurry.</summary>
     public bool IsTight { get; private set; }
@@ -67,7 +78,11 @@ internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWr
     public string? Refusal { get; private set; }
 
     private long SizeBytes =>
-        Math.Max(_capacity.Last, _capacity.Current) is var bytes and not long.MaxValue ? bytes : 0;
+        Math.Max(_capacity.Last, _capacity.Current) is var bytes and not long.MaxValue
+            ? Math.Min(bytes, _grantedBytes)
+            : 0;
+
+    private long OwnBytes => log.FileBytes + snapshot.PublishedBytes + (snapshot.IsActive ? snapshot.WrittenBytes : 0);
 
     private long NextSnapshotBytes => replica.Data.Writes.Disk.SnapshotBytes + replica.Returns.HeldBytes;
 
@@ -88,15 +103,30 @@ internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWr
     public void OnBegun()
     {
         (_begunBytes, _begunLogBytes) = (NextSnapshotBytes, log.Counters.BytesWritten);
+        _besideBytes = log.FileBytes + snapshot.PublishedBytes;
         Measure();
     }
 
-    public void OnPublished() =>
+    public void OnPublished()
+    {
         (_publishedBytes, _burstBytes, _freeingUntilMs) = (_begunBytes, _burstBytes / 2, replica.ElapsedMs + WindowMs);
+        if (_besideBytes + snapshot.PublishedBytes > _grantedBytes)
+            _grantedBytes = long.MaxValue;
+    }
+
+    /// <summary>Call it from the second failure in a row on. The first may have met space that was being freed.</summary>
+    public void OnFailedAgain()
+    {
+        var isFull = snapshot.Error is IOException error && HistoryFolder.IsDiskFull(error);
+        var reportsRoom = snapshot.FreeBytesAtError is > DiskCeiling.SpareBytes and < long.MaxValue;
+        _grantedBytes = isFull && reportsRoom ? OwnBytes + snapshot.WrittenBytes : long.MaxValue;
+    }
 
     private void Measure()
     {
-        var (free, dataBytes) = (disk.FreeBytes, NextSnapshotBytes);
+        var (reported, dataBytes) = (disk.FreeBytes, NextSnapshotBytes);
+        var free = reported == long.MaxValue ? reported : Math.Clamp(_grantedBytes - OwnBytes, 0, reported);
+        log.WithheldBytes = reported - free;
         var leftBytes = TrailerBytes + (snapshot.IsActive ? LeftOfSnapshot(dataBytes) : dataBytes);
         log.SparedBytes = leftBytes + (leftBytes / 16);
         // A replica that is loading serves nobody, and LoadLimit bounds its data.
@@ -111,7 +141,7 @@ internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWr
 
         var roomBytes = LogRoomBytes(free, leftBytes);
         var isShort = log.Shortage is not null || log.IsBlocked;
-        Fits = free >= leftBytes;
+        (Fits, MayFit) = (free >= leftBytes, reported >= leftBytes);
         IsTight = isShort || roomBytes < dataBytes / 8;
         var wouldFreeSpace = IsWorthSnapshot(dataBytes) || (isShort && log.Segments > 1);
         NeedsSnapshot = IsTight && Fits && wouldFreeSpace && !replica.Returns.IsRepeatingCopy;
@@ -134,8 +164,9 @@ internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWr
     {
         if (replica.ElapsedMs >= _capacity.EndMs)
             _capacity = (_capacity.Current, 0, replica.ElapsedMs + WindowMs);
-        var ownBytes = log.FileBytes + snapshot.PublishedBytes + (snapshot.IsActive ? snapshot.WrittenBytes : 0);
-        _capacity.Current = Math.Max(_capacity.Current, free == long.MaxValue ? free : free + ownBytes);
+        // A file system may report used space late, or compress.
+        var bytes = free == long.MaxValue ? free : Math.Min(free + OwnBytes, disk.SizeBytes);
+        _capacity.Current = Math.Max(_capacity.Current, bytes);
     }
 
     // The snapshot is charged a quarter too much, and so earns the log one byte for every four that it writes.

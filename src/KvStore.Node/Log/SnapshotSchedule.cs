@@ -47,7 +47,7 @@ internal sealed class SnapshotSchedule(
     {
         // The disk may reject a snapshot whatever space it reports.
         if (Failures > 0)
-            return room.Fits && replica.ElapsedMs >= _restUntilMs;
+            return room.MayFit && replica.ElapsedMs >= _restUntilMs;
         var isLong = LogBytes >= Math.Max(settings.SnapshotAfterBytes, log.Counters.LastSnapshotBytes)
             && replica.ElapsedMs >= _restUntilMs;
         // A replica that loads a donor's data still has its old files.
@@ -71,7 +71,12 @@ internal sealed class SnapshotSchedule(
         room.OnBegun();
     }
 
-    public void OnFailed() => _restUntilMs = replica.ElapsedMs + (BackoffMs << Math.Min(Failures++, MaxBackoffShift));
+    public void OnFailed()
+    {
+        if (Failures > 0)
+            room.OnFailedAgain();
+        _restUntilMs = replica.ElapsedMs + (BackoffMs << Math.Min(Failures++, MaxBackoffShift));
+    }
 
     /// <summary>Waits out the time that a hurried snapshot saved, so that a cache takes no more of them.</summary>
     public void OnPublished(TimeSpan saved)

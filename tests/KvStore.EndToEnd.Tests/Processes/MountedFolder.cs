@@ -21,6 +21,23 @@ internal sealed class MountedFolder : IAsyncDisposable
         return new MountedFolder(path);
     }
 
+    /// <summary>Makes a file system, such as xfs, in an image file that ends with the mount.</summary>
+    public static async Task<MountedFolder> CreateImageAsync(string format, int megabytes)
+    {
+        var (path, image) = (DataFolders.Next(), System.IO.Path.Combine(DataFolders.Next(), "image"));
+        await RunAsync("truncate", "-s", $"{megabytes}M", image);
+        await RunAsync($"mkfs.{format}", "-q", image);
+        await RunAsync("mount", "-t", format, "-o", "loop", image, path);
+        File.Delete(image);
+        return new MountedFolder(path);
+    }
+
+    /// <summary>Whether this process may also mount images, and has the program and the kernel for a format.</summary>
+    public static bool HasFormat(string format) => IsPermitted && File.Exists("/dev/loop-control")
+        && File.Exists($"/sbin/mkfs.{format}")
+        && (File.ReadAllText("/proc/filesystems").Contains($"\t{format}\n", StringComparison.Ordinal)
+            || Succeeds("modprobe", format));
+
     public Task RemountAsync(string options) => RunAsync("mount", "-o", $"remount,{options}", Path);
 
     public async ValueTask DisposeAsync() => await RunAsync("umount", Path);
@@ -39,6 +56,13 @@ internal sealed class MountedFolder : IAsyncDisposable
         using var unmount = Run("umount", [path]);
         unmount?.WaitForExit();
         return true;
+    }
+
+    private static bool Succeeds(string program, params string[] arguments)
+    {
+        using var process = Run(program, arguments);
+        process?.WaitForExit();
+        return process?.ExitCode == 0;
     }
 
     private static async Task RunAsync(string program, params string[] arguments)
@@ -85,5 +109,16 @@ public sealed class MountTheoryAttribute : TheoryAttribute
     {
         if (!MountedFolder.IsPermitted)
             Skip = MountFactAttribute.Reason;
+    }
+}
+
+/// <summary>A test that needs images of the supported file systems.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+public sealed class FileSystemTheoryAttribute : TheoryAttribute
+{
+    public FileSystemTheoryAttribute()
+    {
+        if (!Array.TrueForAll(["ext4", "xfs", "btrfs"], MountedFolder.HasFormat))
+            Skip = "this needs root, loop devices, and ext4, XFS and btrfs with their mkfs programs";
     }
 }

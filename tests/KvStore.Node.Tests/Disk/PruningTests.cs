@@ -15,7 +15,7 @@ public sealed class PruningTests : IDisposable
 
     public PruningTests()
     {
-        _folder = new(_path);
+        _folder = new(_path, new(_path));
         (string, long, long?)[] files =
         [
             ("l1", 0, 10), ("s1", 2, 20), ("l2", 1, 20), ("l4", 2, 20), ("s2", 5, 30), ("l5", 4, 30),

@@ -65,6 +65,47 @@ public sealed class DiskCeilingTests
         stage.Ask(node, "DBSIZE").ShouldBe($"{4 * Fitting}");
     }
 
+    [Fact]
+    public void The_ceiling_of_a_disk_that_reports_used_space_late_follows_from_its_size()
+    {
+        using var stage = new FaultyDiskStage(1);
+        var node = Resize(stage, stage.Leader, DiskBytes);
+        Fill(stage, node, Fitting / 2);
+
+        node.Disk!.ReportsLate = true;
+        stage.Run(seconds: 1);
+
+        ReplicaOf(node).Capacity.Disk.Bytes.ShouldBe(4 << 20);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_disk_that_refuses_snapshots_the_space_that_it_reports_lowers_the_ceiling(bool isEnlarged)
+    {
+        using var stage = new FaultyDiskStage(1);
+        var node = stage.Leader;
+        stage.Ask(node, "CONFIG SET maxmemory-policy allkeys-lru").ShouldBe("OK");
+        Fill(stage, node, 2 * Fitting);
+        node.Disk!.WithheldBytes = 1L << 30;
+        Resize(stage, node, node.Disk.UsedBytes + (6 << 20));
+
+        stage.Ask(node, "SAVE").ShouldContain("No space");
+        stage.Run(seconds: 3);
+
+        ReplicaOf(node).Capacity.Disk.Bytes.ShouldBeInRange(1, node.Disk.Capacity / 3);
+        stage.Ask(node, "DBSIZE").ShouldBe($"{2 * Fitting}");
+        if (isEnlarged)
+            node.Disk.Capacity *= 8;
+        else
+            stage.Ask(node, "FLUSHALL").ShouldBe("OK");
+        stage.Run(seconds: 11);
+        var fullWrites = node.Disk.Counters.FullWrites;
+        Fill(stage, node, 8 * Fitting).Error.ShouldBeNull();
+        node.Disk.Counters.FullWrites.ShouldBe(fullWrites);
+        (stage.Ask(node, "DBSIZE") == $"{8 * Fitting}").ShouldBe(isEnlarged);
+    }
+
     // As after an upgrade from a release without the ceiling, too.
     [Theory]
     [InlineData(1, false)]
