@@ -10,11 +10,17 @@ public static class MachineMemory
     /// <summary>The runtime and its heap during a load, without the pages of its code.</summary>
     private const long LoadingRuntimeBytes = 48 << 20;
 
+    private static readonly long HighBytes = ControlGroup.MemoryHigh();
+
     /// <summary>The memory that this process may use, as of its start.</summary>
-    public static long Bytes { get; } = Measure(GC.GetGCMemoryInfo());
+    public static long Bytes { get; } = Math.Min(Measure(GC.GetGCMemoryInfo()), HighBytes);
 
     /// <summary>The same without a configured limit of the heap, which does not restrict the data.</summary>
-    public static long PhysicalBytes { get; } = Physical(Bytes, GC.GetGCMemoryInfo().HighMemoryLoadThresholdBytes);
+    public static long PhysicalBytes { get; } =
+        Math.Min(Physical(Measure(GC.GetGCMemoryInfo()), GC.GetGCMemoryInfo().HighMemoryLoadThresholdBytes), HighBytes);
+
+    // Under MemoryHigh, the same share as .NET takes of a container.
+    private static long HeapBytes => Math.Min(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, HighBytes / 4 * 3);
 
     /// <summary>The data that leaves room for the runtime, the backlog and clients' buffers.</summary>
     public static long Capacity(long physicalBytes, long backlogBytes, long configuredBufferBytes)
@@ -40,7 +46,7 @@ public static class MachineMemory
 
     /// <summary>Creates the budget of <c>kv.limits.buffers</c>, where 0 stands for a share of the memory.</summary>
     public static MemoryBudget Budget(long configuredBytes, long inputBytes, bool isEmbedded) =>
-        Budget(configuredBytes, inputBytes, isEmbedded, Bytes, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+        Budget(configuredBytes, inputBytes, isEmbedded, Bytes, HeapBytes);
 
     /// <summary>The share of large requests. Each is copied several times for the log and the peers.</summary>
     public static long RequestShare(long inputBytes, long bufferBytes, long machineBytes) =>
