@@ -94,12 +94,17 @@ internal sealed class Disputes(
         var own = OwnSide(peers.Registry.FoundedMs);
         var serving = peers.All.Where(p => p.IsReachable && p.Serves(theirs.Generation));
         var other = new DisputeSide(serving.Select(Describe), theirs.FoundedMs);
-        var lead = other.Names.Length - peers.Serving().Count() - (context.Stage.IsServing ? 1 : 0);
-        return own.Against(
-            other,
-            "this cluster has two separately founded databases",
-            lead == 0 ? DivergentHistory.IsOlder(theirs, generations.Standing) : lead > 0);
+        var (ownCount, otherCount) = (peers.Serving().Count() + (context.Stage.IsServing ? 1 : 0), other.Names.Length);
+        var isOlder = DivergentHistory.IsOlder(theirs, generations.Standing);
+        var isOlderPreferred = isOlder
+            ? IsOlderPreferred(theirs, otherCount, youngerNodes: ownCount)
+            : IsOlderPreferred(generations.Standing, ownCount, youngerNodes: otherCount);
+        return own.Against(other, "this cluster has two separately founded databases", isOlder == isOlderPreferred);
     }
+
+    // More empty nodes do not take the clients of a working cluster. One stray node of an old one does not either.
+    private static bool IsOlderPreferred(GenerationStanding older, int nodes, int youngerNodes) =>
+        nodes >= youngerNodes || (nodes > 1 && new Voters(Math.Max(older.Voters, older.Nodes)).IsMajority(nodes));
 
     private RivalDatabase? OtherHistory()
     {

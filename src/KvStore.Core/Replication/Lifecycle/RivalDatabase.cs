@@ -5,7 +5,7 @@ namespace KvStore.Core.Replication.Membership;
 /// Neither is discarded until an operator chooses.
 /// </summary>
 /// <param name="Nodes">The names of the nodes that have it, in order.</param>
-/// <param name="IsPreferred">True if clients should go there meanwhile, because it is the larger side.</param>
+/// <param name="IsPreferred">True if clients should go there meanwhile, as the older cluster or larger side.</param>
 public sealed record RivalDatabase(IReadOnlyList<string> Nodes, bool IsPreferred)
 {
     /// <summary>The problem and the contents of both sides, for an operator.</summary>

@@ -53,6 +53,22 @@ public sealed class ReplacedDiskTests
         cluster.Replicas.ShouldAllBe(static r => r.Quorum.IsVoting && r.Administration.LeastVoters == 3);
     }
 
+    [Fact]
+    public void A_majority_of_the_older_database_is_preferred_to_more_nodes_of_a_new_one()
+    {
+        using var cluster = Started(voters: 3);
+        var stopped = cluster.StopAll();
+        Replica[] newcomers = [cluster.Start("n4"), cluster.Start("n5"), cluster.Start("n6")];
+        cluster.Run(3_000);
+        cluster.Write(newcomers[0], "new", 1);
+
+        var old = stopped.Take(2).Select(incarnation => cluster.Restart(incarnation)).ToList();
+        cluster.Run(30_000);
+
+        old.ShouldAllBe(static r => !r.Administration.Rival!.IsPreferred);
+        newcomers.ShouldAllBe(static r => r.Administration.Rival!.IsPreferred);
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
