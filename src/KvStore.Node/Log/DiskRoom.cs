@@ -26,7 +26,8 @@ namespace KvStore.Node.Log;
 /// Divides the disk into equal parts for the last snapshot, the log and the next snapshot. One is the data's ceiling.
 /// When the log reaches the space of the next snapshot, one is taken, and writers wait for it.
 /// </summary>
-internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWriter log, SnapshotWriter snapshot)
+internal sealed class DiskRoom(
+    IDisk disk, DurabilitySettings settings, Replica replica, LogWriter log, SnapshotWriter snapshot)
 {
     /// <summary>A snapshot has this much beside the entries, such as users and the registry.</summary>
     private const long TrailerBytes = 16 * 1024;
@@ -40,6 +41,13 @@ internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWr
 
     /// <summary>A file system may free space this late. The ceiling falls only after one to two such times.</summary>
     private const long WindowMs = 5_000;
+
+    /// <summary>Without snapshots, the log may reach this many times the size at which one is due.</summary>
+    private const int OverdueLogs = 4;
+
+    private const string DamageRefusal = "MISCONF the log is too long, and no snapshot can be taken while a cold value "
+        + "is unreadable. Writes that add data are refused until a peer supplies the value, or you delete its key. "
+        + "Run kv doctor.";
 
     private (long AtMs, long LogBytes) _next;
     private (long Last, long Current, long EndMs) _capacity;
@@ -74,7 +82,7 @@ internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWr
     /// <summary>True while the log has reached that space, and writers wait for a snapshot to go on.</summary>
     public bool HoldsWriters { get; private set; }
 
-    /// <summary>The error for writes that add data, while the disk is too full for a snapshot; else null.</summary>
+    /// <summary>The error for writes that add data, while no snapshot can make room; else null.</summary>
     public string? Refusal { get; private set; }
 
     private long SizeBytes =>
@@ -83,6 +91,9 @@ internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWr
             : 0;
 
     private long OwnBytes => log.FileBytes + snapshot.PublishedBytes + (snapshot.IsActive ? snapshot.WrittenBytes : 0);
+
+    private bool IsLogOverdue =>
+        (log.FileBytes - log.UnusedBytes) / OverdueLogs > Math.Max(settings.SnapshotAfterBytes, NextSnapshotBytes);
 
     private long NextSnapshotBytes => replica.Data.Writes.Disk.SnapshotBytes + replica.Returns.HeldBytes;
 
@@ -114,7 +125,7 @@ internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWr
             _grantedBytes = long.MaxValue;
     }
 
-    /// <summary>Call it from the second failure in a row on. The first may have met space that was being freed.</summary>
+    /// <summary>Call it from the second failure in a row on. The first may have met space being freed.</summary>
     public void OnFailedAgain()
     {
         var isFull = snapshot.Error is IOException error && HistoryFolder.IsDiskFull(error);
@@ -144,7 +155,8 @@ internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWr
         (Fits, MayFit) = (free >= leftBytes, reported >= leftBytes);
         IsTight = isShort || roomBytes < dataBytes / 8;
         var wouldFreeSpace = IsWorthSnapshot(dataBytes) || (isShort && log.Segments > 1);
-        NeedsSnapshot = IsTight && Fits && wouldFreeSpace && !replica.Returns.IsRepeatingCopy;
+        NeedsSnapshot = IsTight && Fits && wouldFreeSpace && !replica.Returns.IsRepeatingCopy
+            && !replica.Cold.BlocksSnapshots;
         var isFreeing = snapshot.IsActive || NeedsSnapshot || !isSettled;
         HoldsWriters = roomBytes < 0 && isFreeing;
         Report(free, leftBytes, isFreeing || replica.ElapsedMs < _freeingUntilMs);
@@ -200,8 +212,11 @@ internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWr
         var isStuck = IsStuck();
         Refusal = isStuck && !isFreeing
             ? $"MISCONF the log can't be written: {log.Shortage ?? "the disk is too full for the next snapshot"}. "
-                + $"Writes that add data are refused until there is space in {folder}. Free some, or delete keys."
+                + $"Writes that add data are refused until there is space in {settings.Folder}. "
+                + "Free some, or delete keys."
             : null;
+        if (replica.Cold.BlocksSnapshots && (IsLogOverdue || (isStuck && Fits)))
+            Refusal = DamageRefusal;
         replica.Writes.ObserveDisk(new(SizeBytes)
         {
             IsTooFull = _isTooFull,

@@ -52,7 +52,7 @@ internal sealed partial class StoreDisk
         {
             Stored = _replica.Cold.OnSnapshotBlock,
         };
-        Log.Room = new(_disk, _settings.Folder, _replica, writer, file);
+        Log.Room = new(_disk, _settings, _replica, writer, file);
         var schedule = new SnapshotSchedule(Log.Room, _settings, _replica, writer, report.LogBytes);
         _snapshots = new(file, schedule, writer, _replica, _operatorLog, _time, _timers!)
         {

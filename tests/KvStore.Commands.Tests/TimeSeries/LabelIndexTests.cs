@@ -91,10 +91,13 @@ public sealed class LabelIndexTests
         client.Resp(sum).ShouldEndWith(":1 +80");
     }
 
-    [Fact]
-    public void The_index_leaves_its_memory_to_the_data()
+    [Theory]
+    [InlineData(8 << 20, 0)]
+    [InlineData(0, 7_500_000)]
+    public void The_index_leaves_its_memory_to_the_data(long capacityBytes, long limitBytes)
     {
-        using var store = new TestStore(settings: new() { CapacityBytes = 8 << 20 });
+        using var store =
+            new TestStore(settings: new() { CapacityBytes = capacityBytes, MemoryLimitBytes = limitBytes });
         var memory = store.Replica.Data.Writes.Derived;
         for (var i = 0; i < 2_000; i++)
             store.Send($"TS.CREATE s{i} LABELS a {i}\n");

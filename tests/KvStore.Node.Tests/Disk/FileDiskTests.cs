@@ -235,7 +235,7 @@ public sealed class FileDiskTests : IDisposable
         using var log = new LogWriter(disk.Disk, recovery.Tail!, new() { SegmentBytes = 4096 });
         using var snapshot = new SnapshotWriter(disk.Disk, log, recovery.Tail!);
         using var replica = new Replica(new(), new(1), hashSeed: 1, member: "node-1", new(1));
-        var room = new DiskRoom(disk.Disk, _folder, replica, log, snapshot);
+        var room = new DiskRoom(disk.Disk, new() { Folder = _folder }, replica, log, snapshot);
         var schedule = new SnapshotSchedule(room, new() { SnapshotAfterBytes = 1 }, replica, log, 100);
         replica.Advance(1_000_000);
         replica.MemberUp(replica.Member);

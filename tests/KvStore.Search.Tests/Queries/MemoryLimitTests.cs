@@ -51,7 +51,7 @@ public sealed class MemoryLimitTests
         using var cluster = Start(EvictionPolicy.NoEviction, "n1");
         var client = cluster.Connect("n1");
         Import(cluster, client);
-        cluster.Ask(client, Create, CountAll).ShouldBe($"OK {Texts}");
+        BuildBeyondLimit(cluster, client);
         cluster["n1"].HoldsIndexing = true;
         cluster.Groups["n1"].Replica.Administration.ChangeMemoryLimit(LimitBytes, EvictionPolicy.AllKeysLru);
         for (var i = 0; i < 20; i++)
@@ -73,14 +73,18 @@ public sealed class MemoryLimitTests
         using var cluster = Start(EvictionPolicy.NoEviction, "n1");
         var client = cluster.Connect("n1");
         Import(cluster, client);
-        cluster.Ask(client, Create, CountAll, "SET x 1").ShouldContain("OOM");
+        BuildBeyondLimit(cluster, client);
+        cluster.Ask(client, "SET x 1").ShouldContain("OOM");
         cluster.Ask(client, command == "DEL" ? DeleteMost : command, "SET x 1").ShouldEndWith(" OK");
     }
 
-    [Fact]
-    public void A_build_that_would_exhaust_the_machine_pauses_until_there_is_room()
+    [Theory]
+    [InlineData(LimitBytes, 0)]
+    [InlineData(0, LimitBytes)]
+    public void A_build_that_would_exhaust_the_machine_or_the_limit_pauses_until_there_is_room(
+        long capacityBytes, long limitBytes)
     {
-        var settings = new ReplicaSettings { CapacityBytes = LimitBytes };
+        var settings = new ReplicaSettings { CapacityBytes = capacityBytes, MemoryLimitBytes = limitBytes };
         using var cluster = new SearchCluster(TestGroups.OfDefaultGroup(settings, "n1"));
         var client = cluster.Connect("n1");
         Import(cluster, client);
@@ -95,6 +99,15 @@ public sealed class MemoryLimitTests
 
     private static SearchCluster Start(EvictionPolicy policy, params string[] nodes) =>
         new(TestGroups.OfDefaultGroup(new ReplicaSettings { MemoryLimitBytes = LimitBytes, Eviction = policy }, nodes));
+
+    private static void BuildBeyondLimit(SearchCluster cluster, TestClient client)
+    {
+        var administration = cluster.Groups["n1"].Replica.Administration;
+        administration.ChangeMemoryLimit(0, EvictionPolicy.NoEviction);
+        cluster.Run(200);
+        cluster.Ask(client, Create, CountAll).ShouldBe($"OK {Texts}");
+        administration.ChangeMemoryLimit(LimitBytes, EvictionPolicy.NoEviction);
+    }
 
     // Search gets a turn only while the client waits.
     private static string Import(SearchCluster cluster, TestClient client)

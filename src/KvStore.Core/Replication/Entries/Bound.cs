@@ -37,6 +37,9 @@ public sealed record Bound(BoundKind Kind, long Bytes, string Node)
     /// <summary>True if that node is absent. Its bound holds until it is forgotten.</summary>
     public bool IsAway { get; init; }
 
+    /// <summary>True if most of that data is tombstones that wait for a replica.</summary>
+    internal bool IsFilledByTombstones { get; init; }
+
     /// <summary>True if writes at this bound evict keys; false if they are refused.</summary>
     public bool Evicts { get; init; }
 
@@ -70,6 +73,8 @@ public sealed record Bound(BoundKind Kind, long Bytes, string Node)
     public string Remedy => Kind switch
     {
         BoundKind.None => "",
+        _ when IsFilledByTombstones =>
+            "most of it is tombstones for a node that kv replicas shows as away, so start that node, or run kv forget",
         _ when IsAway => $"{Node} is away, so delete keys, start it with more {Name}, or run kv forget {Node}",
         BoundKind.Limit => "raise it with CONFIG SET maxmemory, or delete keys",
         BoundKind.Memory => "delete keys, or restart that node with more memory",

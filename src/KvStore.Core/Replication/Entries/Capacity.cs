@@ -74,6 +74,7 @@ public sealed class Capacity
             {
                 UsedBytes = Math.Max(0, Keyspace.MemoryBytes - exemptBytes) + Derived.LeastBytes,
                 Evicts = MayEvict,
+                IsFilledByTombstones = tombstones.AreMostOfData,
             };
         }
     }
@@ -86,6 +87,8 @@ public sealed class Capacity
     {
         var peers = Rooms.Update(health, registry);
         Memory.Tick(peers);
+        Derived.FirmLimitBytes =
+            LimitBytes > 0 && !MayEvict ? LimitBytes + _contents.TombstoneBudget.MostExemptBytes : 0;
         Disk.Tick(peers, health, Rooms.NoteOwnDisk(Disk.Own), hasPeers: registry.Entries.Count > 1);
         Rooms.LogChange();
         health.Room = Memory.Reported with { DiskCeilingBytes = Disk.GivenBytes, DiskLeftBytes = Disk.LeftBytes };

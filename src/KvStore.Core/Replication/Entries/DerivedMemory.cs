@@ -29,6 +29,9 @@ public sealed class DerivedMemory
     /// <summary>The size of the modules' caches. They are dropped when the data needs their room.</summary>
     public long CacheBytes { get; set; }
 
+    /// <summary>The memory limit if nothing can be evicted for an index, with exempt tombstones; otherwise 0.</summary>
+    internal long FirmLimitBytes { get; set; }
+
     /// <summary>The measured size.</summary>
     internal long Bytes { get; private set; }
 
@@ -59,19 +62,23 @@ public sealed class DerivedMemory
         (Bytes, _pendingBytes) = (bytes, pendingBytes);
     }
 
-    /// <summary>By how much the caches may grow within half of the free capacity; negative beyond it.</summary>
+    /// <summary>By how much the caches may grow within the limit and half of the free capacity.</summary>
+    /// <returns>Negative beyond either.</returns>
     public long RoomForCaches(long keyspaceBytes)
     {
-        if (_context.Settings.CapacityBytes == 0)
-            return long.MaxValue;
-        return ((_context.Settings.CapacityBytes - keyspaceBytes - Bytes) / 2) - CacheBytes;
+        var (settings, usedBytes) = (_context.Settings, keyspaceBytes + Bytes);
+        return Math.Min(
+            settings.CapacityBytes == 0 ? long.MaxValue : ((settings.CapacityBytes - usedBytes) / 2) - CacheBytes,
+            settings.MemoryLimitBytes == 0 ? long.MaxValue : settings.MemoryLimitBytes - usedBytes - CacheBytes);
     }
 
-    /// <summary>Whether the machine has room for an index of some size to go on with its build.</summary>
+    /// <summary>Whether the machine and the limit have room for the build of an index of some size.</summary>
     public bool HasRoomToBuild(long indexBytes, long keyspaceBytes)
     {
-        var capacity = Math.Max(_context.Settings.CapacityBytes, _context.Settings.MemoryLimitBytes);
-        return _context.Settings.CapacityBytes == 0 || indexBytes < Bytes / SmallPart
-            || Bytes <= Math.Max(0, capacity - keyspaceBytes) + (capacity / BuildPart);
+        var settings = _context.Settings;
+        var capacity = settings.CapacityBytes == 0 ? 0 : Math.Max(settings.CapacityBytes, settings.MemoryLimitBytes);
+        return indexBytes < Bytes / SmallPart || (FitsIn(capacity) && FitsIn(FirmLimitBytes));
+
+        bool FitsIn(long bytes) => bytes == 0 || Bytes <= Math.Max(0, bytes - keyspaceBytes) + (bytes / BuildPart);
     }
 }

@@ -27,7 +27,12 @@ internal sealed class MemoryCeiling(
     private Bound _lowest = new(BoundKind.Memory, context.Settings.CapacityBytes, context.Identity.Name);
 
     /// <summary>The lowest ceiling of the group, even if a limit replaces it.</summary>
-    public Bound Lowest => _lowest with { Bytes = LowestBytes, LongValueBytes = CopyBytes > 0 ? LongestBytes : 0 };
+    public Bound Lowest => _lowest with
+    {
+        Bytes = LowestBytes,
+        LongValueBytes = CopyBytes > 0 ? LongestBytes : 0,
+        IsFilledByTombstones = tombstones.AreMostOfData,
+    };
 
     /// <summary>The size of <see cref="Lowest"/>, which every write reads; 0 for none.</summary>
     /// <remarks>Other limits derive from it, so copies do not lower it below the longest value.</remarks>

@@ -51,6 +51,9 @@ internal sealed class TombstoneBudget(ReplicaContext context, Contents contents)
         Fills(context.Settings.MemoryLimitBytes) || Fills(context.Settings.MachineMemoryBytes / 4) || FillsCeiling
         || contents.Capacity.Disk.IsFilledByTombstones;
 
+    /// <summary>True if those that wait for a replica take most of the keyspace, so deleting keys is no use.</summary>
+    public bool AreMostOfData => IsExempt && MostBytes > contents.Keyspace.MemoryBytes / 2;
+
     /// <summary>Whether any tombstones wait. If so, every replica syncs, whatever its fsync policy is.</summary>
     public bool HasAny => contents.Tombstones > 0;
 

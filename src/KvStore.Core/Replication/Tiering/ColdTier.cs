@@ -38,7 +38,8 @@ namespace KvStore.Core.Replication.Tiering;
 // is an UnreadableValueException, and never absent:
 // * A request that meets it is rolled back, waits for the repair, and runs again (Reruns). If the peers do not answer,
 //   it fails with IOERR.
-// * A snapshot, a backup, a sync session and a slot move fail, and no snapshot begins by itself.
+// * A snapshot, a backup, a sync session and a slot move fail, and no snapshot begins by itself. DiskRoom
+//   bounds the log meanwhile.
 // * An index reads the key again each second, and its queries fail meanwhile.
 // * A value that a late renewal brings back returns as its stub.
 //
@@ -103,6 +104,9 @@ public sealed unsafe class ColdTier
     /// <summary>The errors of those that commands no longer wait for.</summary>
     public IEnumerable<UnreadableValueException> Errors =>
         Reader.Damaged.Values.Where(static damage => damage.IsOver).Select(static damage => damage.Error);
+
+    /// <summary>True if there are any of those, so that no snapshot can be taken.</summary>
+    public bool BlocksSnapshots => Damaged > 0 && Reader.Damaged.Values.Any(static damage => damage.IsOver);
 
     /// <summary>The waits for the others.</summary>
     public IEnumerable<Wait> Repairs => Reader.Damaged.Values.Where(static damage => !damage.IsOver);
