@@ -146,11 +146,12 @@ public sealed class FullDiskTests(ITestOutputHelper output)
     public async Task Space_that_comes_back_in_pieces_is_kept_for_the_snapshot_whatever_clients_and_peers_write()
     {
         await using var mount = await MountedFolder.CreateAsync("size=96m");
-        await using var peer = await NodeUnderTest.StartAsync("n1");
+        await using var majority = await ClusterUnderTest.StartAsync(2);
+        var peer = majority.Nodes[0];
         await using var node =
-            await NodeUnderTest.StartAsync("n2", seeds: [peer.Remoting], dataFolder: mount.Path, more: Settings);
-        await node.WaitUntilReadyAsync(2);
-        await peer.WaitUntilReadyAsync(2);
+            await NodeUnderTest.StartAsync("n3", seeds: [peer.Remoting], dataFolder: mount.Path, more: Settings);
+        await node.WaitUntilReadyAsync(3);
+        await peer.WaitUntilReadyAsync(3);
         string[] round = [.. Enumerable.Range(0, 1_000).Select(static i => $"SET key:{i} {new string('x', 8_000)}")];
         for (var i = 0; i < 2; i++)
             (await IsTakenAsync(node, round)).ShouldBeTrue(node.Output);
@@ -169,7 +170,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
 
         await Eventually.AreTrueAsync(
             () => IsTakenAsync(node, round), () => $"blocked with {DescribeDisk(node.DataFolder)}:\n{node.Output}");
-        await node.ShouldBeIdenticalAsync(2);
+        await node.ShouldBeIdenticalAsync(3);
     }
 
     [MountFact]
@@ -178,11 +179,12 @@ public sealed class FullDiskTests(ITestOutputHelper output)
         // Up to 8 MB of data in the end, for which a node needs two snapshots and the log between them.
         await using var mount = await MountedFolder.CreateAsync("size=64m");
         var ballast = await BallastAsync(mount, "ballast", megabytes: 27);
-        await using var first = await NodeUnderTest.StartAsync("n1");
+        await using var majority = await ClusterUnderTest.StartAsync(2);
+        var first = majority.Nodes[0];
         await using var full =
-            await NodeUnderTest.StartAsync("n2", seeds: [first.Remoting], dataFolder: mount.Path, more: Settings);
+            await NodeUnderTest.StartAsync("n3", seeds: [first.Remoting], dataFolder: mount.Path, more: Settings);
         foreach (var node in (NodeUnderTest[])[first, full])
-            await node.WaitUntilReadyAsync(2);
+            await node.WaitUntilReadyAsync(3);
         using var filler = await FillAsync(full, "filler");
         await ShouldRefuseAsync(full);
 
@@ -198,14 +200,14 @@ public sealed class FullDiskTests(ITestOutputHelper output)
 
         File.Delete(ballast);
         await UntilWritableAsync(full);
-        await full.ShouldBeIdenticalAsync(2);
+        await full.ShouldBeIdenticalAsync(3);
         await filler.CheckAsync(first);
         await full.KillAsync();
         await using var again = await NodeUnderTest.StartAsync(
-            "n2", full.GatewayPort, full.Remoting, [first.Remoting], mount.Path, Settings);
-        await again.WaitUntilReadyAsync(2);
+            "n3", full.GatewayPort, full.Remoting, [first.Remoting], mount.Path, Settings);
+        await again.WaitUntilReadyAsync(3);
         await filler.CheckAsync(again);
-        await again.ShouldBeIdenticalAsync(2);
+        await again.ShouldBeIdenticalAsync(3);
         await again.KillAsync();
     }
 
