@@ -14,6 +14,16 @@ internal static partial class SystemCalls
     private const int RandomReads = 1; // POSIX_FADV_RANDOM
     private const int Needed = 3; // POSIX_FADV_WILLNEED
     private const int NotNeeded = 4; // POSIX_FADV_DONTNEED
+    private const int KeepLength = 1; // FALLOC_FL_KEEP_SIZE
+    private const uint GetFlags = 0x80086601; // FS_IOC_GETFLAGS
+    private const uint SetFlags = 0x40086602; // FS_IOC_SETFLAGS
+    private const long NoCopyOnWrite = 0x00800000; // FS_NOCOW_FL
+    private const long Compressed = 0x00000004; // FS_COMPR_FL
+    private const long NeverCompressed = 0x00000400; // FS_NOCOMP_FL
+    private const uint StartCommit = 0x80089418; // BTRFS_IOC_START_SYNC
+    private const uint AwaitCommit = 0x40089416; // BTRFS_IOC_WAIT_SYNC
+    private const int OfHandle = 0x1000; // AT_EMPTY_PATH
+    private const int BothTimes = 0x800 | 0x40; // STATX_BTIME | STATX_MTIME
 
     /// <summary>See random(4).</summary>
     private const string BootPath = "/proc/sys/kernel/random/boot_id";
@@ -67,6 +77,55 @@ internal static partial class SystemCalls
         RandomAccess.SetLength(file, bytes);
     }
 
+    /// <summary>When a file was created, and last written; null if the file system does not record both.</summary>
+    public static (DateTime Created, DateTime Written)? TimesOf(SafeFileHandle file)
+    {
+        // On Linux, .NET gives the time of the last change instead.
+        if (!OperatingSystem.IsLinux())
+            return (File.GetCreationTimeUtc(file), File.GetLastWriteTimeUtc(file));
+        try
+        {
+            return statx(file, "", OfHandle, BothTimes, out var status) == 0 && (status.Mask & BothTimes) == BothTimes
+                ? (DateTime.UnixEpoch.AddSeconds(status.BirthSeconds).AddTicks(status.BirthNanoseconds / 100),
+                    DateTime.UnixEpoch.AddSeconds(status.WriteSeconds))
+                : null;
+        }
+        catch (Exception error) when (error is EntryPointNotFoundException or ArgumentOutOfRangeException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Asks Linux for the blocks of a range, without changing the file's length.</summary>
+    public static bool TryAllocate(SafeFileHandle file, long offset, long bytes) =>
+        fallocate(file, KeepLength, offset, bytes) == 0;
+
+    /// <summary>Asks btrfs not to copy the blocks of a still empty file on write, as <c>chattr +C</c> does.</summary>
+    public static void WriteInPlace(SafeFileHandle file)
+    {
+        var flags = 0L;
+        if (ioctl(file, GetFlags, ref flags) != 0)
+            return;
+        flags = (flags | NoCopyOnWrite) & ~(Compressed | NeverCompressed);
+        _ = ioctl(file, SetFlags, ref flags);
+    }
+
+    /// <summary>Asks btrfs to commit its transaction. Unlike syncfs, that writes no other program's data.</summary>
+    public static void CommitBtrfs(string folder)
+    {
+        try
+        {
+            using var handle = FileSync.OpenFolder(folder)!;
+            var transaction = 0L;
+            if (ioctl(handle, StartCommit, ref transaction) == 0)
+                _ = ioctl(handle, AwaitCommit, ref transaction);
+        }
+        catch (IOException)
+        {
+            // It commits by itself later.
+        }
+    }
+
     /// <summary>Asks Linux to drop the clean pages of a file before an offset. A refusal is harmless.</summary>
     public static void DropCached(SafeFileHandle file, long end)
     {
@@ -95,5 +154,31 @@ internal static partial class SystemCalls
     private static partial int posix_fallocate(SafeFileHandle file, long offset, long length);
 
     [LibraryImport("libc")]
+    private static partial int fallocate(SafeFileHandle file, int mode, long offset, long length);
+
+    [LibraryImport("libc")]
+    private static partial int ioctl(SafeFileHandle file, nuint request, ref long argument);
+
+    [LibraryImport("libc")]
     private static partial int posix_fadvise(SafeFileHandle file, long offset, long length, int advice);
+
+    [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int statx(SafeFileHandle folder, string path, int flags, int mask, out FileStatus status);
+
+    /// <summary>See statx(2). The layout is the same on all processors.</summary>
+    [StructLayout(LayoutKind.Explicit, Size = 256)]
+    private struct FileStatus
+    {
+        [FieldOffset(0)]
+        public int Mask;
+
+        [FieldOffset(80)]
+        public long BirthSeconds;
+
+        [FieldOffset(88)]
+        public int BirthNanoseconds;
+
+        [FieldOffset(112)]
+        public long WriteSeconds;
+    }
 }

@@ -52,7 +52,7 @@ internal sealed partial class StoreDisk
         {
             Stored = _replica.Cold.OnSnapshotBlock,
         };
-        Log.Room = new(_disk, _settings.Folder, _replica, writer, file);
+        Log.Room = new(_disk, _settings, _replica, writer, file);
         var schedule = new SnapshotSchedule(Log.Room, _settings, _replica, writer, report.LogBytes);
         _snapshots = new(file, schedule, writer, _replica, _operatorLog, _time, _timers!)
         {
@@ -71,6 +71,15 @@ internal sealed partial class StoreDisk
         if (_disk is IHistoryDisk disk)
             OpenHistory(disk, writer);
         _replica.Persistence.IsRecovering = false;
+    }
+
+    // The first sync covers the item with which the start on a copy has given up its vote.
+    private void MarkAsOriginal()
+    {
+        if (_isMarkedAsOriginal || Log.Syncs == 0)
+            return;
+        _isMarkedAsOriginal = true;
+        (_disk as FileDisk)?.MarkAsOriginal();
     }
 
     private void SetColdMark() =>
