@@ -46,6 +46,9 @@ internal enum CommandTraits : long
     /// <summary>It needs no permission for the selected database, although it uses data.</summary>
     SkipsSelectedDatabase = 1L << 9,
 
+    /// <summary>It joins a cluster, which a node that waits for it allows before it knows the users.</summary>
+    Joins = 1L << 16,
+
     /// <summary>It changes the node itself, so an operator must wait for the stored users throughout a load.</summary>
     NeedsStoredUsers = 1L << 11,
 

@@ -41,5 +41,5 @@ internal sealed partial class Authorization
     }
 
     // Without it, such a node would never meet the users.
-    private bool IsAwaitedJoin(CommandSpec spec) => spec.Name == "kvcluster|join" && views.Cluster.AwaitsJoin;
+    private bool IsAwaitedJoin(CommandSpec spec) => spec.Has(CommandTraits.Joins) && views.Cluster.AwaitsJoin;
 }

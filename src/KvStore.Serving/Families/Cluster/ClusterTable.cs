@@ -189,7 +189,7 @@ internal static class ClusterTable
         },
         new(Group, "kvcluster|join", 3, ForOperators, NoKey, KvClusterCommands.Join)
         {
-            Traits = CommandTraits.Audited,
+            Traits = CommandTraits.Joins | CommandTraits.Audited,
             Syntax = "address",
             Summary = "Join another node's cluster, if this node is not yet in one",
             Since = "0.1.0",
