@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Slices;
-using KvStore.Core.Replication.Consistency;
 using KvStore.Protocol.Resp;
 using KvStore.Serving.Forwarding.Caller;
 using KvStore.Serving.Forwarding.Caller.Splitting;

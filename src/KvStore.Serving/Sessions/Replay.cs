@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Serving.Sessions;
 
