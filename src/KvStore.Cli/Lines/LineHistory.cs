@@ -53,7 +53,8 @@ internal sealed class LineHistory
             "AUTH" => true,
             "ACL" => words is [_, "SETUSER", ..],
             "HELLO" or "MIGRATE" => words.Any(static word => word.StartsWith("AUTH", StringComparison.Ordinal)),
-            "CONFIG" => words.Any(static word => word.Contains("PASS", StringComparison.Ordinal)),
+            // Only the server knows which of its settings are secrets.
+            "CONFIG" => words is [_, "SET", ..],
             _ => false,
         };
     }

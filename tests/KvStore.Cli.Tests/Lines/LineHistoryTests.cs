@@ -29,6 +29,7 @@ public sealed class LineHistoryTests : IDisposable
     [InlineData("HELLO 3 AUTH user secret")]
     [InlineData("ACL SETUSER john >secret")]
     [InlineData("CONFIG SET requirepass secret")]
+    [InlineData("CONFIG SET primaryauth secret")]
     public void A_password_is_never_kept(string line)
     {
         var history = new LineHistory(File);
