@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Reflection;
 using KvStore.Commands;
 using KvStore.Commands.Execution.Slices;
+using KvStore.Commands.Tests;
 using KvStore.Commands.Users;
 using KvStore.Commands.Views;
 using KvStore.Core;
@@ -192,7 +193,7 @@ internal sealed class FakeNode : IServerInfo, IDataAdministration, ISnapshots, I
         Data = this,
         Snapshots = this,
         Replica = Replica,
-        Scripts = DispatchProxy.Create<IScripts, NoCluster>(),
+        Scripts = new TestScripts(),
         Subscriptions = new Subscriptions(DispatchProxy.Create<ISubscriptionsHost, NoCluster>()),
     };
 

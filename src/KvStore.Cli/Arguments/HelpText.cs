@@ -51,14 +51,14 @@ internal static class HelpText
           backup DIR                       write each group's keys as of one moment to DIR/kvstore-backup.kvb
                                            here and in restore, DIR may be s3://BUCKET/PREFIX
             --data-only                    leave out the users, and the cluster's settings from CONFIG SET
-            --users, --settings            fail instead of warning if those cannot be read
-            --allow-partial                exit with 0 if it may be stale. So do restore, import and export if they
-                                           have skipped data, verify without an absent node, and import --finish
-                                           without a comparison
-            --exact                        fail instead of warning if the backup cannot be of one moment
+            --users, --settings            write no file if those cannot be read
+            --allow-partial                exit with 0 if it is stale or incomplete. So do restore, import and
+                                           export if they have skipped data, verify without an absent node, and
+                                           import --finish without a comparison
+            --exact                        write no file if the backup cannot be of one moment
           backup --check DIR|FILE.kvb      verify a backup, without a node
           restore DIR|FILE.kvb [MODE]      check a backup, then write its keys. A non-empty database needs a MODE:
-            --replace                      remove all keys first (FLUSHALL)
+            --replace                      remove all keys first; beside writers it needs --allow-partial
             --merge                        overwrite keys that are in the backup, and keep the others
             --newer                        like --merge, but skip keys that the database wrote or deleted later
             --missing                      write only the keys that are absent

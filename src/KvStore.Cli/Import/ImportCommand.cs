@@ -102,7 +102,7 @@ internal sealed class ImportCommand(CommandLine line, Terminal terminal) : IImpo
         if (import.Skipped > 0)
             (json["skipped"], text) = (import.Skipped, $"{text}, {import.Skipped} skipped");
         terminal.WriteLine(line.Json ? json.ToJsonString() : text);
-        return _data.ExitCodeOf(isComplete: failed == 0);
+        return failed > 0 ? ExitCode.ErrorReply : ExitCode.Ok;
     }
 
     // Without a snapshot, a log cannot be told from a file for redis-cli --pipe.

@@ -19,14 +19,13 @@ public enum KvConsistency
     Linearizable,
 
     /// <summary>
-    /// The elected leader, for reads and writes alike, so a healthy cluster behaves like one server. Its strength is
-    /// between <see cref="One"/> and <see cref="Quorum"/>: a failover or a partition can lose writes.
+    /// The elected leader, for reads and writes alike, so the cluster behaves like one server. A majority logs each
+    /// write before its reply, but unlike at <see cref="Quorum"/>, without a sync.
     /// </summary>
     Leader,
 
     /// <summary>
-    /// Like <see cref="Leader"/>, but a node runs reads and plain writes itself while no leader answers. It is a node's
-    /// level unless its settings name another, and this overrides those.
+    /// Like <see cref="Leader"/>. It is a node's level unless its settings name another, and this overrides those.
     /// </summary>
     Default,
 }

@@ -101,7 +101,7 @@ public sealed class GroupVerbTests : IDisposable
             _cluster.Net.Turn(first, replica => replica.Groups.RequestPlan(2, replica.Groups.Map.With(targets), 0));
             _cluster.Pass(5_000);
         };
-        (await RunAsync($"backup {_folder}")).ShouldBe(ExitCode.Ok, _kv.Error);
+        (await RunAsync($"backup {_folder}")).ShouldBe(isExact ? ExitCode.Ok : ExitCode.ErrorReply, _kv.Error);
         _kv.Output.ShouldStartWith("108 keys");
         first.Groups.Owned.ShouldBe(RangeSet.All);
 

@@ -241,6 +241,7 @@ public sealed class KvDataTests
     [Fact]
     public void While_the_node_loads_it_answers_questions_but_neither_exports_nor_repairs()
     {
+        _store.Serve();
         _store.ServerInfo.Loading = true;
         foreach (var word in (string[])["DIGEST", "DIGEST PARTITIONS", "NODES", "REPAIR STATUS", "REPLICAS", "FORGET a", "HELP"])
             _store.Send($"KVDATA {word}\n").ShouldNotContain("LOADING");

@@ -133,6 +133,7 @@ public sealed class KvClusterTests
     [Fact]
     public void Every_subcommand_is_answered_while_the_node_loads_and_documents_itself()
     {
+        _store.Serve();
         _store.ServerInfo.Loading = true;
         foreach (var word in (string[])["SHOW", "STATUS", "MEMBERS", "LEAVE a", "DOWN a", "JOIN a", "HEAL", "EVENTS", "HELP"])
             _store.Send($"KVCLUSTER {word}\n").ShouldNotContain("LOADING");

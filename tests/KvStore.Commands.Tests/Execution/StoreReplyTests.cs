@@ -58,6 +58,7 @@ public sealed class StoreReplyTests
     public void While_loading_only_what_needs_no_data_is_answered()
     {
         const string loading = "-LOADING KvStore is loading the dataset in memory\r\n";
+        _store.Serve();
         _store.ServerInfo.Loading = true;
         foreach (var command in (string[])["PING", "GET a", "SET a 1", "DBSIZE", "KEYS *", "FLUSHALL", "MGET a"])
             _store.Resp(command.Split(' ')).ShouldBe(loading, command);

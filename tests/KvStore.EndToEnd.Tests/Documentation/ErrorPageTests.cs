@@ -48,7 +48,7 @@ public sealed partial class ErrorPageTests
             NotApplied + ", later or on another node"),
         ("NOPERM", "The user may not use this command, key, channel or database.", Permanent),
         ("NOPROTO", "HELLO asked for a protocol version other than 2 or 3.", Permanent),
-        ("NOQUORUM", "Above level `leader`, no leader had enough voters within `kv.consistency.timeout`. "
+        ("NOQUORUM", "Above level `leader`, or for users, too few voters answered within `kv.consistency.timeout`. "
             + "The command did not run.", NotApplied + ", later or on another node"),
         ("NOREPLICAS", "The node that would run the write has fewer peers in contact than "
             + "[min-replicas-to-write](../guide/consistency.md#bounding-the-loss-in-a-partition).",
@@ -72,7 +72,8 @@ public sealed partial class ErrorPageTests
             + "In a resumed session: its receipt is gone. "
             + "From SESSION: this node has not yet received all that the token covers.",
             "**Only reads, SESSION and idempotent writes**"),
-        ("TRYAGAIN", "The key's slot has been moving for too long, or a watch's node is behind or cut off. "
+        ("TRYAGAIN", "The key's slot has been moving for too long, a watch's node is behind or cut off, or a script's "
+            + "undeclared key is [being removed](differences.md#long-commands). "
             + "The command did not run.", NotApplied + ", later"),
         ("UNAVAILABLE", "Precedes `CLUSTERDOWN`, `TRYAGAIN`, `LOADING` or `READONLY` where that would make a client "
             + "[repeat a pipeline](../guide/clients.md#retries). The command did not run, but others of its pipeline "

@@ -59,6 +59,7 @@ public sealed class Definitions
 
     /// <summary>True on an empty replica until it has learnt the users of its database, or that it has none.</summary>
     public bool AreUsersUnknown => _context.Stage is { IsComplete: false, LastCopy: LastCopy.None }
+        && (_context.Stage.Source is null || AwaitsFirst)
         && !(_hasMatchedPeer || HasMap || IsDamaged || Current.Users.Any());
 
     /// <summary>True if the serving peers last reported these definitions, so no known change is missing.</summary>

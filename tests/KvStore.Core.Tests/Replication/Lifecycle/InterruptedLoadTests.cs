@@ -46,6 +46,8 @@ public sealed class InterruptedLoadTests
         var first = cluster.Restart(stopped[1]);
         cluster.Run(60_000);
         first.Ready.ShouldBeFalse();
+        // Or it would refuse the operator's kv keep.
+        first.Definitions.AreUsersUnknown.ShouldBeFalse();
         cluster.Restart(stopped[0]);
         cluster.Run(10_000);
 
