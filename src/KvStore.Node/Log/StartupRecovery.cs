@@ -84,10 +84,7 @@ internal sealed class StartupRecovery(
         Duration = time.GetElapsedTime(_startedAt);
         HighestVersion = replica.Status.ClockReading;
         replica.Persistence.LastEntry = reader.Tail!.Owner.LastEntry;
-        var isCopy = disk is FileDisk folder && folder.IsCopy();
-        if (isCopy)
-            operatorLog.Repair.Copied(settings.Folder);
-        if (Report.IsEndInDoubt || isCopy)
+        if (Report.IsEndInDoubt)
             replica.Persistence.DoubtVote();
         // An operator who accepts damage may have restored an older copy of the folder, which shows none.
         if (settings.AcceptDamage)

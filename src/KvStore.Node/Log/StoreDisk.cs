@@ -29,7 +29,6 @@ internal sealed partial class StoreDisk : IStoreLog
     private bool _isRepairStepQueued;
     private bool _isSnapshotStepQueued;
     private bool _isColdMarkDue;
-    private bool _isMarkedAsOriginal;
 
     // The completed syncs in the store's mailbox. Raised by the disk's thread, and lowered on the store's turn.
     private int _unreadSyncs;
@@ -279,7 +278,6 @@ internal sealed partial class StoreDisk : IStoreLog
         if (!isKnown)
             return;
         Log.CheckSync();
-        MarkAsOriginal();
         Log.Room!.Refresh();
     }
 }
