@@ -239,6 +239,12 @@ public sealed partial class FileDisk : IRepairableDisk, IHistoryDisk
         _doorbell.Ring();
     }
 
+    /// <inheritdoc cref="CopyMark.IsCopy"/>
+    internal bool IsCopy() => WasUsed && CopyMark.IsCopy(_lock, Folder);
+
+    /// <inheritdoc cref="CopyMark.Renew"/>
+    internal void MarkAsOriginal() => CopyMark.Renew(_lock);
+
     internal string PathOf(string name) => Path.Combine(Folder, name);
 
     private SafeFileHandle OpenHandle(string name, FileMode mode, long preallocatedBytes = 0) =>

@@ -22,6 +22,8 @@ internal static partial class SystemCalls
     private const long NeverCompressed = 0x00000400; // FS_NOCOMP_FL
     private const uint StartCommit = 0x80089418; // BTRFS_IOC_START_SYNC
     private const uint AwaitCommit = 0x40089416; // BTRFS_IOC_WAIT_SYNC
+    private const int OfHandle = 0x1000; // AT_EMPTY_PATH
+    private const int BothTimes = 0x800 | 0x40; // STATX_BTIME | STATX_MTIME
 
     /// <summary>See random(4).</summary>
     private const string BootPath = "/proc/sys/kernel/random/boot_id";
@@ -73,6 +75,25 @@ internal static partial class SystemCalls
                 throw FileSync.Error("posix_fallocate", path, error);
         }
         RandomAccess.SetLength(file, bytes);
+    }
+
+    /// <summary>When a file was created, and last written; null if the file system does not record both.</summary>
+    public static (DateTime Created, DateTime Written)? TimesOf(SafeFileHandle file)
+    {
+        // On Linux, .NET gives the time of the last change instead.
+        if (!OperatingSystem.IsLinux())
+            return (File.GetCreationTimeUtc(file), File.GetLastWriteTimeUtc(file));
+        try
+        {
+            return statx(file, "", OfHandle, BothTimes, out var status) == 0 && (status.Mask & BothTimes) == BothTimes
+                ? (DateTime.UnixEpoch.AddSeconds(status.BirthSeconds).AddTicks(status.BirthNanoseconds / 100),
+                    DateTime.UnixEpoch.AddSeconds(status.WriteSeconds))
+                : null;
+        }
+        catch (Exception error) when (error is EntryPointNotFoundException or ArgumentOutOfRangeException)
+        {
+            return null;
+        }
     }
 
     /// <summary>Asks Linux for the blocks of a range, without changing the file's length.</summary>
@@ -140,4 +161,24 @@ internal static partial class SystemCalls
 
     [LibraryImport("libc")]
     private static partial int posix_fadvise(SafeFileHandle file, long offset, long length, int advice);
+
+    [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int statx(SafeFileHandle folder, string path, int flags, int mask, out FileStatus status);
+
+    /// <summary>See statx(2). The layout is the same on all processors.</summary>
+    [StructLayout(LayoutKind.Explicit, Size = 256)]
+    private struct FileStatus
+    {
+        [FieldOffset(0)]
+        public int Mask;
+
+        [FieldOffset(80)]
+        public long BirthSeconds;
+
+        [FieldOffset(88)]
+        public int BirthNanoseconds;
+
+        [FieldOffset(112)]
+        public long WriteSeconds;
+    }
 }

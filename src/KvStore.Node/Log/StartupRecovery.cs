@@ -84,7 +84,13 @@ internal sealed class StartupRecovery(
         Duration = time.GetElapsedTime(_startedAt);
         HighestVersion = replica.Status.ClockReading;
         replica.Persistence.LastEntry = reader.Tail!.Owner.LastEntry;
-        if (Report.IsEndInDoubt)
+        var isCopy = disk is FileDisk folder && folder.IsCopy();
+        if (isCopy)
+            operatorLog.Repair.Copied(settings.Folder);
+        // Older releases did not record it. Copying alone must need no operator, and any lower bound will do.
+        if (isCopy && !Report.AcceptedDamage)
+            replica.Persistence.LastEntry = reader.Tail.Owner.LastEntry ?? 0;
+        if (Report.IsEndInDoubt || isCopy)
             replica.Persistence.DoubtVote();
         // An operator who accepts damage may have restored an older copy of the folder, which shows none.
         if (settings.AcceptDamage)

@@ -73,6 +73,15 @@ internal sealed partial class StoreDisk
         _replica.Persistence.IsRecovering = false;
     }
 
+    // The first sync covers the item with which the start on a copy has given up its vote.
+    private void MarkAsOriginal()
+    {
+        if (_isMarkedAsOriginal || Log.Syncs == 0)
+            return;
+        _isMarkedAsOriginal = true;
+        (_disk as FileDisk)?.MarkAsOriginal();
+    }
+
     private void SetColdMark() =>
         _isColdMarkDue = _disk is FileDisk disk && !ColdMark.TrySet(disk, isPresent: _replica.Cold.IsOpen);
 

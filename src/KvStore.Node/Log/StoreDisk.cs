@@ -29,6 +29,7 @@ internal sealed partial class StoreDisk : IStoreLog
     private bool _isRepairStepQueued;
     private bool _isSnapshotStepQueued;
     private bool _isColdMarkDue;
+    private bool _isMarkedAsOriginal;
 
     // The completed syncs in the store's mailbox. Raised by the disk's thread, and lowered on the store's turn.
     private int _unreadSyncs;
@@ -278,6 +279,7 @@ internal sealed partial class StoreDisk : IStoreLog
         if (!isKnown)
             return;
         Log.CheckSync();
+        MarkAsOriginal();
         Log.Room!.Refresh();
     }
 }

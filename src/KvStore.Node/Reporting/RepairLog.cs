@@ -22,6 +22,10 @@ internal sealed class RepairLog(ILoggingAdapter log)
             _ => "an operator has accepted the loss",
         });
 
+    public void Copied(string folder) => log.Info(
+        "the data folder {0} is a copy and may be outdated, so this node votes only after it has synced with any peers",
+        folder);
+
     public void GivingUpOldFiles() => log.Warning(
         "the disk has no room for both the old data and the data being loaded, so the old files are deleted now");
 

@@ -63,7 +63,8 @@ def try_blackout(cluster: Cluster, unsynced: list[int], is_due: Callable[[float]
         require(marks, "the data folders have no file that marks the last sync")
         for host, copy in copies.items():
             shutil.rmtree(copy, ignore_errors=True)
-            shutil.copytree(cluster.folder(host), copy)
+            # Without the lock file and the old times, the node cannot tell that it is a copy.
+            shutil.copytree(cluster.folder(host), copy, ignore=lambda *_: ["LOCK"], copy_function=shutil.copy)
     time.sleep(UNSYNCED_SECONDS)
     with faults.paused(cluster, *cluster.hosts):
         if sync_marks() != marks or not is_due(began):
