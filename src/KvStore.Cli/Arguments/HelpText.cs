@@ -131,7 +131,7 @@ internal static class HelpText
           rebalance [--yes]                spread the slots evenly over the groups; shows the plan and asks first.
                                            If a rebalance is running, show its progress. Ctrl-C does not stop it
             --pin                          first add the pins that recent commands need to work on several groups
-            --without-pins                 go on although such commands will fail; --yes implies it, with a warning
+            --without-pins                 go on although such commands will fail
             --drain GROUP                  move all slots off a group, so that its nodes can be stopped; repeatable
             --undrain GROUP                give a drained group its share of the slots again; repeatable
             --throttle N                   copy at most N keys and members per second; 0 for no limit

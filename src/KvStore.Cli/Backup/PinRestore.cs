@@ -37,7 +37,10 @@ internal sealed class PinRestore
     /// <summary>The pins that a cluster of several groups will have.</summary>
     public PinTable Result { get; }
 
-    /// <summary>Adds them. A refusal is only a warning, because the keys can be restored without pins.</summary>
+    /// <summary>False once a pin could not be added.</summary>
+    public bool IsComplete { get; private set; } = true;
+
+    /// <summary>Adds them. A refusal does not stop the restore, because the keys can be restored without pins.</summary>
     public async Task RunAsync(NodeConnection connection, KeyPublisher publisher, CommandLine line, Terminal terminal)
     {
         var command = new PinCommand(line, terminal);
@@ -50,6 +53,7 @@ internal sealed class PinRestore
             }
             catch (Exception error) when (error is RefusedException or FailedException)
             {
+                IsComplete = false;
                 terminal.WriteError($"kv: warning: a pin was not restored: {error.Message}; run {rule.Command}");
             }
         }

@@ -74,7 +74,7 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
         var isComplete = await Definitions(connection, line, terminal)
             .RunAsync(file.Libraries, file.Indexes, replaces: !_onlyNewer && !_onlyMissing);
         return await configuration.RunAsync(connection, _wasEmpty) && isComplete
-            ? line.Data.ExitCodeOf(isComplete: _onlyMissing || restorer.Kept.Count == 0)
+            ? line.Data.ExitCodeOf(isComplete: pins.IsComplete && (_onlyMissing || restorer.Kept.Count == 0))
             : ExitCode.ErrorReply;
     }
 

@@ -18,8 +18,8 @@ internal sealed class PinProposal(CommandLine line, Terminal terminal)
         return status;
     }
 
-    /// <summary>Shows them, and stops unless a flag says to go on.</summary>
-    /// <exception cref="FailedException">No flag does.</exception>
+    /// <summary>Shows them, and stops unless --without-pins says to go on.</summary>
+    /// <exception cref="FailedException">That flag is missing.</exception>
     public async Task WarnAsync(NodeConnection connection)
     {
         // The user may lack the subcommand.
@@ -35,7 +35,7 @@ internal sealed class PinProposal(CommandLine line, Terminal terminal)
         terminal.WriteError("these pins keep them working:");
         foreach (var crossing in crossings.Items)
             terminal.WriteError($"  {PinRule.Read(crossing).Command}");
-        if (!line.Data!.Flags.Contains("--without-pins") && !line.Data.Flags.Contains("--yes"))
+        if (!line.Data!.Flags.Contains("--without-pins"))
             throw new FailedException("nothing was started: use --pin to add these pins, or --without-pins");
     }
 }

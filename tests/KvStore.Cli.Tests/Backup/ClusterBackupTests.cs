@@ -68,10 +68,10 @@ public sealed class ClusterBackupTests : IDisposable
     }
 
     [Theory]
-    [InlineData("+kvshards", "0 bull: g1, 1  g1", "")]
-    [InlineData("-kvshards", "", "run kv shards pin 'bull:'")]
+    [InlineData("+kvshards", "0 bull: g1, 1  g1", "", ExitCode.Ok)]
+    [InlineData("-kvshards", "", "run kv shards pin 'bull:'", ExitCode.ErrorReply)]
     public async Task A_file_of_format_6_is_restored_with_the_pins_that_the_user_may_add(
-        string rule, string pins, string warning)
+        string rule, string pins, string warning, int exitCode)
     {
         using var cluster = new FakeCluster("g1-1");
         _kv.OnPause = () => cluster.Pass(100);
@@ -79,7 +79,7 @@ public sealed class ClusterBackupTests : IDisposable
         var path = Path.Combine(Repository.Root, "tests/KvStore.Cli.Tests/Backup/Fixtures/format6.kvb");
         await _kv.RunAsync(port, "ACL", "SETUSER", "default", rule);
 
-        (await _kv.RunAsync("restore", path, "--at", port)).ShouldBe(ExitCode.Ok, _kv.Error);
+        (await _kv.RunAsync("restore", path, "--at", port)).ShouldBe(exitCode, _kv.Error);
 
         _kv.Output.ShouldEndWith("2 keys restored\n");
         _kv.Error.ShouldContain(warning);

@@ -85,13 +85,15 @@ public sealed class PinTests : IDisposable
         _cluster["g1-1"].Replica.Groups.Map.Pins.All.ShouldBeEmpty();
     }
 
-    [Fact]
-    public async Task A_rebalance_that_would_break_commands_proposes_pins_and_stops()
+    [Theory]
+    [InlineData("rebalance")]
+    [InlineData("rebalance --yes")]
+    public async Task A_rebalance_that_would_break_commands_proposes_pins_and_stops(string command)
     {
         await CrossAsync(_cluster);
         _kv.Typed = "y";
 
-        (await RunAsync("rebalance")).ShouldBe(ExitCode.ErrorReply);
+        (await RunAsync(command)).ShouldBe(ExitCode.ErrorReply);
 
         _kv.Error.ShouldBe(Warning + "kv: nothing was started: use --pin to add these pins, or --without-pins\n");
         IsSplit.ShouldBeFalse();
@@ -99,7 +101,7 @@ public sealed class PinTests : IDisposable
 
     [Theory]
     [InlineData("--without-pins", "y")]
-    [InlineData("--yes", null)]
+    [InlineData("--without-pins --yes", null)]
     public async Task A_flag_goes_on_without_pins_after_the_warning(string flag, string? typed)
     {
         await CrossAsync(_cluster);
