@@ -72,7 +72,7 @@ public sealed class Connections
         }
         if (watch.IsBroken || watch is { HasGap: false, RemoteNumber: 0 })
             return watch.IsBroken;
-        return watch.Marks.Any(key => KeyMark.Of(key.Key, _views.Replica.Data).HasChangedSince(key.Value));
+        return watch.Marks.Any(key => key.Value.IsOutdated(key.Key, _views.Replica));
     }
 
     // This node sees no further change of the keys that have moved away.

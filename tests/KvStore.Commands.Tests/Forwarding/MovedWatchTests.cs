@@ -2,7 +2,7 @@ using KvStore.Commands.Tests.Routing;
 
 namespace KvStore.Commands.Tests.Forwarding;
 
-/// <summary>The leader changes between WATCH and EXEC, which then fails only if a watched key has changed.</summary>
+/// <summary>The leader changes between WATCH and EXEC, which then fails if a watched key has changed.</summary>
 public sealed class MovedWatchTests : IDisposable
 {
     private readonly TestGroups _nodes = TestGroups.OfDefaultGroup("n1", "n2", "n3");
@@ -29,6 +29,21 @@ public sealed class MovedWatchTests : IDisposable
     [InlineData("n1", "FLUSHALL")]
     public void A_change_under_the_new_leader_fails_it(string node, string change) =>
         Transact(node, change).ShouldBe("+OK +QUEUED *-1");
+
+    [Theory]
+    [InlineData("SET absent 1", "DEL absent")]
+    [InlineData("HSET hash c 0", "HDEL hash c")]
+    public void A_change_fails_it_after_its_tombstone_is_collected(string create, string remove)
+    {
+        var client = _nodes.Connect("n3");
+        client.Resp("HSET hash a 0 b 0", "WATCH hash absent");
+        _nodes["n1"].Turn(() => _nodes["n1"].Replica.Leadership.MoveTo("n2"));
+        _nodes.RunUntil(() => _nodes["n2"].Replica.Leadership.IsLeading);
+        _nodes.Connect("n2").Resp(create, remove).ShouldEndWith(":1");
+        _nodes.RunUntil(() => _nodes["n2"].Replica.Data.Tombstones == 0);
+
+        client.Resp("MULTI", "INCR n", "EXEC").ShouldBe("+OK +QUEUED *-1");
+    }
 
     private string Transact(string node, string change)
     {

@@ -67,7 +67,10 @@ public sealed class Status
     /// <summary>Why this replica has stopped loading; null if it has not.</summary>
     public LoadShortage? Shortage => _context.Stage.IsServing ? null : _contents.LoadLimit.Shortage;
 
-    /// <summary>The greatest clock issued, received or recovered, as <c>unixMilliseconds.counter</c>.</summary>
+    /// <summary>The greatest clock issued, received or recovered.</summary>
+    public ulong Clock => _context.Clock.Last;
+
+    /// <summary>That clock as <c>unixMilliseconds.counter</c>.</summary>
     public string ClockReading
     {
         get

@@ -21,7 +21,7 @@ internal static class WatchCommands
         var marks = new ByteWriter((context.Count - 1) * KeyMark.Bytes);
         for (var i = 1; i < context.Count; i++)
         {
-            var mark = KeyMark.Of(new StorageKey(context.Session.Database, context[i]).ToArray(), context.Replica.Data);
+            var mark = KeyMark.Of(new StorageKey(context.Session.Database, context[i]).ToArray(), context.Replica);
             context.Watched.Add(watch, context.Session, context[i], exists: mark.Type != KeyType.None);
             mark.Write(marks);
         }
