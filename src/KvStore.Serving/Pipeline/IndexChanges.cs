@@ -28,12 +28,14 @@ internal static partial class IndexChanges
 
     /// <summary>Whether a flush has the option with which tools replace only the keys.</summary>
     public static bool KeepsIndexes(ref readonly CommandContext context) =>
-        context.Count == 2 && context.Is(1, "KEEPINDEXES"u8);
+        context.Count > 1 && context.Is(1, "KEEPINDEXES"u8);
 
     /// <summary>Drops all indexes if the command is such a flush. Of its parts, that with the catalog does.</summary>
     public static void DropIfFlushed(ref readonly CommandContext context)
     {
-        if (!context.IsPart || context.Placement.Scopes.OfCatalog().Owner == context.Replica.Groups.Name)
+        var groups = context.Replica.Groups;
+        var catalog = groups.Map.Pins.PlaceOf(database: 0, []);
+        if (!context.IsPart || groups.Owned.Without(FlushPart.SparedBy(in context)).Contains(catalog))
             DropAll(in context);
     }
 

@@ -160,6 +160,33 @@ public sealed class SlicedFlushTests
         client.Lines("DBSIZE", "SELECT 0", "DBSIZE").ShouldBe("0 OK 0");
     }
 
+    [Theory]
+    [InlineData("FLUSHALL")]
+    [InlineData("FLUSHDB ASYNC")]
+    public void A_flush_spares_the_slots_that_have_moved_since_it_cleared_them(string flush)
+    {
+        using var groups = new TestGroups();
+        var (client, moved, stayed) = (groups.Connect("g1-1"), groups.KeyOf("g1"), groups.KeyOf("g2"));
+        client.Lines($"MSET {moved} old {stayed} old").ShouldBe("OK");
+        groups.Delays = static (to, message) => to.Groups.Name == "g2" && message is LinkSegment;
+        client.Begin(flush);
+        groups.RunUntil(() => groups["g1-1"].Replica.Data.Count == 0);
+        groups.Connect("g1-1").Lines($"SET {moved} new").ShouldBe("OK");
+        groups.Rebalance("g1");
+        groups.Delays = static (_, _) => false;
+
+        client.AwaitLines().ShouldBe("OK");
+
+        client.Lines("DBSIZE", $"GET {moved}").ShouldBe("1 new");
+    }
+
+    [Fact]
+    public void A_client_cannot_pass_a_malformed_region_to_the_parts_of_a_flush()
+    {
+        using var groups = new TestGroups();
+        groups.Connect("g1-1").Resp("FLUSHALL SYNC SPARE x").ShouldBe("-ERR syntax error");
+    }
+
     private static BlockingCluster FilledCluster(int keys = Keys)
     {
         var cluster = new BlockingCluster();

@@ -22,11 +22,11 @@ public sealed class FlushWalk
     /// <summary>True after the last key.</summary>
     public bool IsOver { get; private set; }
 
-    /// <summary>Deletes all remaining keys.</summary>
-    public void Complete()
+    /// <summary>Deletes all remaining keys outside a region.</summary>
+    public void Complete(KeyRegion spared = default)
     {
         while (!IsOver)
-            Step(KeysPerStep, _contents.Owned);
+            Step(KeysPerStep, _contents.Owned.Without(spared));
     }
 
     /// <summary>Deletes about so many keys. Those outside the region stay.</summary>

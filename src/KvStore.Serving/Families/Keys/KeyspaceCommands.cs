@@ -18,7 +18,7 @@ internal static class KeyspaceCommands
     {
         if (!TryMode(ref context))
             return;
-        if (IsMoving(context.Replica.Groups))
+        if (MustSpareKeys(in context))
         {
             DeleteKeys(ref context, database: null);
             return;
@@ -31,7 +31,7 @@ internal static class KeyspaceCommands
     {
         if (!TryMode(ref context))
             return;
-        if (!IsMoving(context.Replica.Groups) && context.Replica.Writes.TryFlush(context.Keyspace.Database))
+        if (!MustSpareKeys(in context) && context.Replica.Writes.TryFlush(context.Keyspace.Database))
         {
             EndFlush(ref context);
             return;
@@ -98,6 +98,9 @@ internal static class KeyspaceCommands
         return true;
     }
 
+    private static bool MustSpareKeys(ref readonly CommandContext context) =>
+        IsMoving(context.Replica.Groups) || FlushPart.SparesKeys(in context);
+
     // The flush version would also cover the keys that are on their way to or from another group.
     private static bool IsMoving(Groups groups) =>
         groups.Map.Move is { } move && (move.From == groups.Name || move.To == groups.Name);
@@ -113,20 +116,23 @@ internal static class KeyspaceCommands
 
     private static void DeleteKeys(ref CommandContext context, int? database)
     {
+        var spared = FlushPart.SparedBy(in context);
         if (IsLarge(in context) && RemovalStart.MayBegin(in context))
         {
-            RemovalStart.Flush(ref context, database);
+            RemovalStart.Flush(ref context, database, spared);
             IndexChanges.DropIfFlushed(in context);
             return;
         }
-        context.Replica.Writes.BeginFlush(database).Complete();
+        context.Replica.Writes.BeginFlush(database).Complete(spared);
         EndFlush(ref context);
     }
 
     private static bool TryMode(ref CommandContext context)
     {
-        if (context.Count == 1 || (context.Count == 2 && (context.Is(1, "SYNC"u8) || context.Is(1, "ASYNC"u8)))
-            || IndexChanges.KeepsIndexes(in context))
+        if (context.Count == 1)
+            return true;
+        var isMode = context.Is(1, "SYNC"u8) || context.Is(1, "ASYNC"u8) || IndexChanges.KeepsIndexes(in context);
+        if (isMode && (context.Count == 2 || FlushPart.SparesKeys(in context)))
             return true;
         context.Reply.Error(Errors.Syntax);
         return false;

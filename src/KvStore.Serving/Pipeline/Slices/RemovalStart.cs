@@ -20,11 +20,11 @@ internal static class RemovalStart
         Begin(ref context, removal, key, KeyRegion.Of(place.Pin, RangeSet.OfSlot(place.Slot)));
     }
 
-    /// <summary>Begins to delete the keys of one database, or with null of all.</summary>
-    public static void Flush(ref CommandContext context, int? database)
+    /// <summary>Begins to delete the keys of one database, or with null of all, outside a region.</summary>
+    public static void Flush(ref CommandContext context, int? database, KeyRegion spared)
     {
-        var groups = context.Replica.Groups;
-        var region = database is { } one ? groups.Owned.Within(groups.Map.Pins.RegionOf(one)) : groups.Owned;
+        var (groups, owned) = (context.Replica.Groups, context.Replica.Groups.Owned.Without(spared));
+        var region = database is { } one ? owned.Within(groups.Map.Pins.RegionOf(one)) : owned;
         Begin(ref context, new DatabaseFlush(context.Replica, context.Time, database), key: null, region);
     }
 

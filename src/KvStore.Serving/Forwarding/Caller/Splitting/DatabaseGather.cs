@@ -33,15 +33,21 @@ internal class DatabaseGather(CommandSpec spec) : Gather
         if (Covered == _pins.Everything)
             return [];
         // A read begins again, or it could count a range twice.
-        if (!spec.Writes || !map.Pins.HasSameKeys(_pins))
+        var isFlush = spec.Has(CommandTraits.Flushes);
+        if (!isFlush && (!spec.Writes || !map.Pins.HasSameKeys(_pins)))
             _replies.Clear();
+        for (var i = 0; i < _replies.Count; i++)
+            _replies[i] = _replies[i] with { Region = Narrow(_replies[i].Region, map.Pins) };
         _pins = map.Pins;
         var (covered, arguments) = (Covered, PartOf(context.Arguments));
         return
         [
             .. map.Groups.Where(group => !group.Owned.Without(covered).IsEmpty)
-                .Select(group => new Part(group.Name, arguments, group.Owned, [])),
+                .Select(group => new Part(group.Name, Sparing(group.Owned.Within(covered)), group.Owned, [])),
         ];
+
+        RequestArguments Sparing(KeyRegion done) =>
+            isFlush && !done.IsEmpty ? FlushPart.Sparing(arguments, done) : arguments;
     }
 
     /// <inheritdoc/>
@@ -86,4 +92,8 @@ internal class DatabaseGather(CommandSpec spec) : Gather
     }
 
     protected virtual RequestArguments PartOf(RequestArguments command) => command;
+
+    // The largest region under new pins that has only keys of the earlier one.
+    private KeyRegion Narrow(KeyRegion region, PinTable pins) =>
+        pins.Everything.Without(pins.Translate(_pins.Everything.Without(region), _pins));
 }
