@@ -49,6 +49,16 @@ public sealed class LargeEntryTests : RoundSpec
         counts.ShouldAllBe(static count => count == 4);
     }
 
+    [Theory]
+    [InlineData("leader")]
+    [InlineData("one")]
+    public void A_write_that_would_be_logged_in_pieces_is_refused(string level)
+    {
+        var client = Connect("n1", level);
+        client.Lines("SETRANGE a 1999999 x", "BITOP NOT b a").ShouldContain("55000 bytes at once");
+        OnEachNode("EXISTS b").ShouldBe(["0", "0", "0"]);
+    }
+
     [Fact]
     public void A_fetch_waits_for_as_long_as_its_entry_is_in_transfer()
     {

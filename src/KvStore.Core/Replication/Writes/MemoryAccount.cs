@@ -195,6 +195,9 @@ public sealed class MemoryAccount
         // Every node must take one ordinary message, as the largest transaction of small values is.
         if (_isPrepaid || writtenBytes + _scope.GrownBytes <= settings.LongestMessageBytes)
             return null;
+        // It would be logged in pieces, and a crash could keep only some. A round checks its own entry.
+        if (writtenBytes > _context.LongestAtomicBytes && _stream.HasReaders && !_scope.IsDrafting)
+            return Refusal($"writes more than {_context.LongestAtomicBytes} bytes at once (see kv.limits.value)");
         if (bytes * Copies >= RoomBytes)
             return Refusal("writes more than this node has memory for");
         if (writtenBytes > _lowestPeer.Bytes)
