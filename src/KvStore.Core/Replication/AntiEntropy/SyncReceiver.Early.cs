@@ -2,7 +2,7 @@ namespace KvStore.Core.Replication.AntiEntropy;
 
 /// <content>
 /// A chunk may overtake the leader's mutations that it has entries of. If that leader then failed, no boundary would
-/// fit this keyspace, and the replica could not succeed it. So a session that nobody waits for keeps such a chunk
+/// fit this keyspace, and the replica could not succeed it. So a session that no command waits for keeps such a chunk
 /// until the stream has caught up.
 /// </content>
 internal sealed partial class SyncReceiver
@@ -25,8 +25,9 @@ internal sealed partial class SyncReceiver
                 range.Early.Add(chunk);
             return true;
         }
-        var isAwaited = session is not { IsBackground: true, Reason: not SyncSessionReason.Requested, Ranges.Count: 1 };
-        if (isAwaited || chunk.Part != 0 || !IsAheadOfLeader(chunk))
+        // The leader of a pair has no successor.
+        var mayWait = session is { IsBackground: true, Ranges.Count: 1 } && peers.Registry.VotingNodes > 2;
+        if (!mayWait || chunk.Part != 0 || !IsAheadOfLeader(chunk))
             return false;
         range.Early.Add(chunk);
         return true;
