@@ -74,7 +74,7 @@ internal sealed class ReplicaStage
     /// <summary>True while it takes in nothing, for lack of room. Written by <see cref="LoadLimit"/>.</summary>
     public bool HasStoppedLoading { get; set; }
 
-    /// <summary>True on the smaller side of diverged histories. Written by <see cref="Disputes"/>.</summary>
+    /// <summary>True while a rival's data is preferred. Written by <see cref="Disputes"/>.</summary>
     public bool IsDisputed { get; set; }
 
     /// <summary>Null unless a repair is running. Another instance means that the merge must begin again.</summary>

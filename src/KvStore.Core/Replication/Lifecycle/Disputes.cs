@@ -15,8 +15,9 @@ internal sealed class Disputes(
 
     private IEnumerable<Peer> Diverged => peers.All.Where(static p => p.IsReachable).Where(IsUndecided);
 
-    /// <summary>Holds this replica back while it is on the smaller side of diverged histories.</summary>
-    public void Check() => context.Stage.IsDisputed = OtherHistory() is { IsPreferred: true };
+    /// <summary>Holds this replica back while the other side is preferred: its writes would be set aside.</summary>
+    public void Check() =>
+        context.Stage.IsDisputed = (context.UsesTerms ? Rival : OtherHistory()) is { IsPreferred: true };
 
     /// <inheritdoc cref="Administration.KeepGeneration"/>
     public string? Keep()

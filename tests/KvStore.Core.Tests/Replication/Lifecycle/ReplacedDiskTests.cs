@@ -29,7 +29,7 @@ public sealed class ReplacedDiskTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Two_established_databases_both_serve_until_an_operator_chooses(bool keepsOld)
+    public void Two_established_databases_both_stay_until_an_operator_chooses(bool keepsOld)
     {
         using var cluster = Started(voters: 3);
         var newcomer = ReplaceFirstDisks(cluster, replaced: 2);
@@ -41,6 +41,8 @@ public sealed class ReplacedDiskTests
         newcomer.Administration.Rival.IsPreferred.ShouldBeFalse();
         survivor.Administration.Rival.ShouldNotBeNull().Nodes.ShouldBe(["n1", "n2"]);
         survivor.Administration.Rival.IsPreferred.ShouldBeTrue("more nodes serve it");
+        survivor.Status.Refusal.ShouldNotBeNull().ShouldContain("kv keep");
+        newcomer.Status.Refusal.ShouldBeNull();
 
         cluster.Turn(keepsOld ? survivor : newcomer, static r => r.Administration.KeepGeneration().ShouldBeNull());
         cluster.Run(10_000);
@@ -67,6 +69,8 @@ public sealed class ReplacedDiskTests
 
         old.ShouldAllBe(static r => !r.Administration.Rival!.IsPreferred);
         newcomers.ShouldAllBe(static r => r.Administration.Rival!.IsPreferred);
+        newcomers.ShouldAllBe(static r => r.Status.Refusal != null && !r.Quorum.IsVoting);
+        old.ShouldAllBe(static r => r.Status.Refusal == null && r.Quorum.IsVoting);
     }
 
     [Theory]
