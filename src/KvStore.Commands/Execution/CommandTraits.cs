@@ -93,6 +93,9 @@ internal enum CommandTraits : long
     /// <summary>It changes which reads the connection tracks.</summary>
     ChangesTracking = 1L << 28,
 
+    /// <summary>It neither uses nor changes any state, so the rest of its pipeline may be forwarded ahead.</summary>
+    Inert = 1L << 29,
+
     // What does it wait for?
 
     /// <summary>CLIENT PAUSE never holds it.</summary>

@@ -18,12 +18,13 @@ internal static class ConnectionTable
     [
         new(Group, "ping", -1, Fast | Subscribed | ConstantTime, NoKey, ConnectionCommands.Ping)
         {
-            Traits = CommandTraits.Status,
+            Traits = CommandTraits.Status | CommandTraits.Inert,
             Syntax = "[message]",
             Summary = "Ping the server",
         },
         new(Group, "echo", 2, Always | Fast | ConstantTime, NoKey, ConnectionCommands.Echo)
         {
+            Traits = CommandTraits.Inert,
             Syntax = "message",
             Summary = "Echo the given string",
         },

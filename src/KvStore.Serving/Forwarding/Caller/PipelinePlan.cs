@@ -3,6 +3,7 @@ using KvStore.Commands.Sessions;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Sharding;
+using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 using KvStore.Serving.Forwarding.Links;
 using KvStore.Serving.Pipeline;
@@ -20,6 +21,8 @@ namespace KvStore.Serving.Forwarding.Caller;
 /// writes to other groups. Repeats of one command do not wait for each other.</item>
 /// <item>A transaction of simple commands counts as one command, but is never in flight together with a request to
 /// another group.</item>
+/// <item>PING and PUBLISH stay here, and run in their turn. A later command that may publish waits for such a message.
+/// </item>
 /// </list>
 /// One plan is reused for all pipelines. Used on the store's turn.
 /// </summary>
@@ -32,6 +35,8 @@ internal sealed class PipelinePlan(
     // Once set, only commands for this share may follow.
     private PipelineShare? _only;
     private bool _refusesWrites;
+    private bool _mayPassMessages;
+    private bool _hasPassedMessage;
 
     public int Count { get; private set; }
 
@@ -59,6 +64,9 @@ internal sealed class PipelinePlan(
         var staysInGroup = StaysInGroup(context.Spec) || context.IsClusterClient;
         _only = staysInGroup ? _shares[0] : null;
         _refusesWrites = context.Server.WriteRefusal is not null;
+        // A later write's receipt must have the reply of a message, and its keyspace event must follow that message.
+        _mayPassMessages = !client.Session.IsResumable && context.Host.NamedEvents is null;
+        _hasPassedMessage = false;
         for (var at = batch.Next; at < batch.Count; at++)
         {
             // One request has one format of replies.
@@ -84,7 +92,11 @@ internal sealed class PipelinePlan(
     }
 
     private static bool IsSimpleInTransaction(CommandSpec spec) =>
-        IsSimple(spec) && spec.Reach != Reach.Catalog && RequestFormat.RunsRemotely(spec);
+        IsMessage(spec) || (IsSimple(spec) && spec.Reach != Reach.Catalog && RequestFormat.RunsRemotely(spec));
+
+    private static bool IsMessage(CommandSpec spec) => spec.Has(CommandTraits.Publishes) && !spec.HasKeys;
+
+    private static bool MayPublish(CommandSpec spec) => spec.ExecutesOthers || spec.Has(CommandTraits.Publishes);
 
     private static bool StaysInGroup(CommandSpec spec)
     {
@@ -138,6 +150,12 @@ internal sealed class PipelinePlan(
             return false;
         if (!admission.MaySendAhead(spec, arguments, session))
             return false;
+        if (spec.Has(CommandTraits.Inert))
+            return true;
+        if (IsMessage(spec))
+            return _hasPassedMessage = _mayPassMessages;
+        if (spec.Has(CommandTraits.Selects))
+            return TryAddSelect(at, spec, arguments, session);
         if (spec.Role != TransactionRole.Begins)
             return TryAddCommand(at, spec, arguments, session);
 
@@ -147,9 +165,23 @@ internal sealed class PipelinePlan(
         return TryAddTransaction(batch, transaction, session);
     }
 
+    // It runs on both nodes. The later commands are planned in the old database, so nothing may depend on that.
+    private bool TryAddSelect(int at, CommandSpec spec, RequestArguments arguments, ClientSession session)
+    {
+        if (_groups.IsActive || _shares[0].Target != Target.Leader)
+            return false;
+        if (session is not { User.MayDoAll: true, Tracking: null, IsResumable: false })
+            return false;
+        // Every node has these.
+        if (!AsciiInteger.TryParse(arguments[1], out var database) || database is < 0 or >= StorageKey.FirstDatabases)
+            return false;
+        _shares[0].Add(at, at, spec, Target.Replica);
+        return true;
+    }
+
     private bool TryAddCommand(int at, CommandSpec spec, RequestArguments arguments, ClientSession session)
     {
-        if (!IsSimple(spec))
+        if (!IsSimple(spec) || (_hasPassedMessage && MayPublish(spec)))
             return false;
         var share = _groups.IsRouting ? ShareOf(spec, placement.Of(spec, arguments, session)) : _shares[0];
         if (share is null)
@@ -182,7 +214,10 @@ internal sealed class PipelinePlan(
         for (var at = transaction.Multi + 1; at < transaction.Exec; at++)
         {
             var (spec, arguments) = (batch.SpecAt(at)!, batch.ArgumentsOf(in batch[at]));
-            if (!IsSimpleInTransaction(spec))
+            if (!IsSimpleInTransaction(spec) || (_hasPassedMessage && MayPublish(spec)))
+                return false;
+            // Without a write, it would publish from this node.
+            if (IsMessage(spec) && !transaction.MayWrite)
                 return false;
             if (!admission.MaySendAhead(spec, arguments, session))
                 return false;

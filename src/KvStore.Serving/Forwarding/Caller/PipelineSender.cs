@@ -20,7 +20,7 @@ namespace KvStore.Serving.Forwarding.Caller;
 // The caller stops looking ahead at a transaction that:
 // * is guarded by WATCH, or does not end with EXEC in this batch,
 // * has a command that is unknown, has the wrong arity, or is denied to the user,
-// * has a blocking command, a scan, or a command without keys other than a script, such as SELECT or PUBLISH, or
+// * has a blocking command, a scan, or a command without keys other than a script or PUBLISH, such as SELECT, or
 // * would be in flight together with a request to another group.
 
 /// <summary>

@@ -64,6 +64,11 @@ internal sealed class RemoteReplies(CallStatistics statistics, Replica replica, 
         return PipelinedTransaction.At(batch, at);
     }
 
+    // Unless the callee has refused it, the client's later commands must find the new database, even after a failure.
+    private static bool IsSelectToRunHere(CommandBatch batch, SessionHandle handle, int item) =>
+        batch.SpecAt(handle.Items[item])!.Has(CommandTraits.Selects)
+        && (item >= handle.Answered || !RespValues.IsError(handle.Replies[item]));
+
     // Stores the replies from `first` to `last`, which are one command, or a transaction from MULTI to EXEC.
     private static void StoreAnswer(SessionHandle handle, int first, int last, float? share)
     {
@@ -95,6 +100,8 @@ internal sealed class RemoteReplies(CallStatistics statistics, Replica replica, 
             var (first, transaction) = (last, TransactionAt(batch, handle.Items[last]));
             if (transaction is { } whole)
                 last += whole.Acknowledgements;
+            if (IsSelectToRunHere(batch, handle, last))
+                continue;
             if (handle.IsRepeated(last))
             {
                 if (handle.MayHaveRun && batch.SpecAt(handle.Items[last])!.Writes)
