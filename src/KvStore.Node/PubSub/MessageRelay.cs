@@ -1,6 +1,7 @@
 using KvStore.Core;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
+using KvStore.Node.Polling;
 using KvStore.Node.Reporting;
 using KvStore.Node.Shards;
 using KvStore.Protocol.Peer;
@@ -28,7 +29,7 @@ namespace KvStore.Node.PubSub;
 /// </summary>
 internal sealed class MessageRelay : ISubscriptionsHost
 {
-    private readonly IActorRef _store;
+    private readonly Reminder _forward;
     private readonly Shard _shard;
     private readonly Replica _replica;
     private readonly OperatorLog _log;
@@ -43,7 +44,8 @@ internal sealed class MessageRelay : ISubscriptionsHost
 
     public MessageRelay(IActorRef store, Shard shard, OperatorLog log, bool isClusterMode)
     {
-        (_store, _shard, _replica, _log, _isClusterMode) = (store, shard, shard.Replica, log, isClusterMode);
+        (_shard, _replica, _log, _isClusterMode) = (shard, shard.Replica, log, isClusterMode);
+        _forward = new(store, ForwardMessages.Instance);
         Subscriptions = new Subscriptions(this);
         OtherGroups = new(Subscriptions, _replica.Administration.Settings.MessageBytes, SendOutside, QueueForward);
         (_backlog, _bookmarks) = (new(shard.Peers.Send), Subscriptions.Bookmarks);
@@ -153,12 +155,13 @@ internal sealed class MessageRelay : ISubscriptionsHost
         Driver.Links.CountMessages(node, messages.Length);
     }
 
+    // The messages of all clients in a round of the loop share a batch.
     private void QueueForward()
     {
         if (_isForwardQueued)
             return;
         _isForwardQueued = true;
-        _store.Tell(ForwardMessages.Instance, _store);
+        _forward.TellAtEndOfRound();
     }
 
     // Nodes of other groups number their batches for each receiver.
