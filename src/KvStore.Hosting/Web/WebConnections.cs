@@ -1,3 +1,4 @@
+using KvStore.Hosting.Web.Access;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -17,7 +18,9 @@ internal sealed class WebConnections(int limit)
     public async Task ServeAsync(ConnectionContext connection, ConnectionDelegate serve)
     {
         var entry = new LinkedListNode<Entry>(new(connection));
+        await using var kept = new KeptConnection();
         connection.Features.Set(entry);
+        connection.Features.Set(kept);
         Add(entry)?.Abort();
         try
         {

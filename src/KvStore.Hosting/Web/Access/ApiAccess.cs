@@ -69,17 +69,35 @@ internal sealed class ApiAccess(WebSettings settings, NodeEndpoints node, TimePr
 
     private static IPEndPoint? EndPointOf(IPAddress? address, int port) => address is null ? null : new(address, port);
 
-    private async Task<StoreConnection> OpenAsync(HttpContext context, Credentials? credentials)
+    private async ValueTask<StoreConnection?> TakeKeptAsync(HttpContext context, bool isAnonymous)
     {
-        // The web port outlives the store, which would never answer.
-        if (node.IsStopping)
-            throw new ApiException("UNAVAILABLE", "this node is shutting down; use another node");
+        // A certificate logs in only as a connection opens.
+        if ((isAnonymous && !IsAnonymous(context)) || context.Features.Get<KeptConnection>() is not { } kept)
+            return null;
+        var store = await kept.TakeAsync(isAnonymous);
+        store?.Aborted = context.RequestAborted;
+        return store;
+    }
+
+    private StoreConnection Connect(HttpContext context, bool isAnonymous)
+    {
         var http = context.Connection;
         var pipe = Gateway.Connect(
             EndPointOf(http.RemoteIpAddress, http.RemotePort),
             EndPointOf(http.LocalIpAddress, http.LocalPort),
             http.ClientCertificate);
-        var store = new StoreConnection(pipe, time, StoreConnection.MaxReplyBytes, context.RequestAborted);
+        return new(pipe, time, StoreConnection.MaxReplyBytes, context.RequestAborted) { IsAnonymous = isAnonymous };
+    }
+
+    private async Task<StoreConnection> OpenAsync(HttpContext context, Credentials? credentials)
+    {
+        // The web port outlives the store, which would never answer.
+        if (node.IsStopping)
+            throw new ApiException("UNAVAILABLE", "this node is shutting down; use another node");
+        var kept = await TakeKeptAsync(context, isAnonymous: credentials is null);
+        if (kept is { IsAnonymous: true })
+            return kept;
+        var store = kept ?? Connect(context, isAnonymous: credentials is null && IsAnonymous(context));
         KvValue[] login = credentials is null ? [] : ["AUTH", credentials.User, credentials.Password];
         try
         {

@@ -3,7 +3,7 @@ using KvStore.Node.Observation;
 
 namespace KvStore.Hosting.Web.Access;
 
-/// <summary>One request's connection to the gateway. One caller may use it at a time.</summary>
+/// <summary>A request's connection to the gateway. One caller may use it at a time.</summary>
 /// <param name="pipe">The connection.</param>
 /// <param name="time">The clock.</param>
 /// <param name="maxBytes">Bounds the replies to one pipeline.</param>
@@ -18,8 +18,30 @@ internal sealed class StoreConnection(
     /// <summary>Bounds the wait for each reply, so that a blocking command cannot keep a request open.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
+    /// <summary>The reader keeps its buffer, which no budget counts between requests.</summary>
+    private const int MaxReusedBytes = 64 * 1024;
+
     private readonly ReplyReader _reader = new(maxBytes);
     private readonly int _maxBytes = maxBytes;
+    private bool _isSpent;
+
+    /// <summary>Ends its waits.</summary>
+    public CancellationToken Aborted { get; set; } = aborted;
+
+    /// <summary>True if it has neither logged in nor shown a certificate.</summary>
+    public bool IsAnonymous { get; init; }
+
+    /// <summary>True if every pipeline has had all its replies, none was long, and the gateway is silent.</summary>
+    public bool IsReusable
+    {
+        get
+        {
+            if (_isSpent || !pipe.Input.TryRead(out var read))
+                return !_isSpent;
+            pipe.Input.AdvanceTo(read.Buffer.Start);
+            return false;
+        }
+    }
 
     /// <summary>Counts the replies in the node's memory budget.</summary>
     public IBufferClaim? Claim { get; set; }
@@ -45,19 +67,20 @@ internal sealed class StoreConnection(
         IReadOnlyList<KvValue[]> commands, Func<KvValue[], bool>? isBarrier = null)
     {
         if (Claim is not null && !IsRepeatable)
-            await Claim.AwaitTurnAsync(aborted);
+            await Claim.AwaitTurnAsync(Aborted);
         var replies = new List<Reply>(commands.Count);
-        var received = 0L;
+        (var received, var wasSpent, _isSpent) = (0L, _isSpent, true);
         for (var sent = 1; sent <= commands.Count; sent++)
         {
             RequestWriter.Write(pipe.Output, commands[sent - 1]);
             if (sent < commands.Count && isBarrier?.Invoke(commands[sent - 1]) != true)
                 continue;
-            await pipe.Output.FlushAsync(aborted);
+            await pipe.Output.FlushAsync(Aborted);
             received = await ReadAsync(replies, sent, received);
             if (replies[^1].IsError)
                 break;
         }
+        _isSpent = wasSpent || received > MaxReusedBytes;
         return replies;
     }
 
@@ -71,7 +94,7 @@ internal sealed class StoreConnection(
     private async Task<long> ReadAsync(List<Reply> replies, int count, long received)
     {
         using var deadline = new CancellationTokenSource(Timeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, aborted);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, Aborted);
         try
         {
             while (replies.Count < count)
@@ -91,7 +114,7 @@ internal sealed class StoreConnection(
             }
             return received;
         }
-        catch (OperationCanceledException) when (!aborted.IsCancellationRequested)
+        catch (OperationCanceledException) when (!Aborted.IsCancellationRequested)
         {
             throw new ApiException("TIMEOUT", $"no reply within {Timeout.TotalSeconds} s; the outcome is unknown");
         }
@@ -107,7 +130,7 @@ internal sealed class StoreConnection(
         {
             Claim?.Count(received);
         }
-        else if (Claim?.CoverAsync(received, aborted) is { IsCompletedSuccessfully: false } turn)
+        else if (Claim?.CoverAsync(received, Aborted) is { IsCompletedSuccessfully: false } turn)
         {
             deadline.CancelAfter(System.Threading.Timeout.InfiniteTimeSpan);
             await turn;

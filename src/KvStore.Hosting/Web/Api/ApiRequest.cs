@@ -20,10 +20,11 @@ internal sealed class ApiRequest(HttpContext http, ApiAccess access) : IAsyncDis
 
     private readonly IBufferClaim? _claim = access.ClaimBuffer();
     private StoreConnection? _store;
+    private bool _keepsStore;
 
     public HttpContext Http => http;
 
-    /// <summary>The connection of the request's user; it is opened once, and closed with the request.</summary>
+    /// <summary>The connection of the request's user; the same for each call.</summary>
     public async Task<StoreConnection> ConnectAsync()
     {
         _store ??= await access.ConnectAsync(http);
@@ -40,6 +41,13 @@ internal sealed class ApiRequest(HttpContext http, ApiAccess access) : IAsyncDis
         if (Text("consistency") is { } levels)
             await store.AskAsync(["CONSISTENCY", .. levels.Split(' ')]);
         return store;
+    }
+
+    /// <summary>The same for commands that leave no state in the connection, so that it can be kept.</summary>
+    public Task<StoreConnection> ConnectForKeysAsync()
+    {
+        _keepsStore = Number("db", 0) == 0 && Text("consistency") is null;
+        return ConnectToDatabaseAsync();
     }
 
     /// <summary>A parameter of the query; null if it is missing or empty.</summary>
@@ -104,7 +112,12 @@ internal sealed class ApiRequest(HttpContext http, ApiAccess access) : IAsyncDis
     public ValueTask DisposeAsync()
     {
         _claim?.Dispose();
-        return _store?.DisposeAsync() ?? ValueTask.CompletedTask;
+        if (_store is null)
+            return ValueTask.CompletedTask;
+        _store.Claim = null;
+        return _keepsStore && http.Features.Get<KeptConnection>() is { } kept
+            ? kept.KeepAsync(_store)
+            : _store.DisposeAsync();
     }
 
     private static JsonElement Parse(ReadOnlySpan<byte> json)

@@ -40,7 +40,7 @@ internal static class KeyRoutes
             "MATCH", QueryBytes(request, "match") is { Length: > 0 } match ? match : "*",
             .. request.Text("type") is { } type ? ["TYPE", type] : Array.Empty<KvValue>(),
         ];
-        var store = await request.ConnectToDatabaseAsync();
+        var store = await request.ConnectForKeysAsync();
         var (cursor, keys) = (request.Text("cursor") ?? "0", new List<KvValue>());
         for (var scans = 0; scans == 0 || (scans < MaxScans && cursor != "0" && keys.Count < count); scans++)
         {
@@ -62,7 +62,7 @@ internal static class KeyRoutes
     private static async Task GetAsync(ApiRequest request)
     {
         var (key, count) = (KeyOf(request), request.Number("count", DefaultCount, 1, MaxCount));
-        var store = await request.ConnectToDatabaseAsync();
+        var store = await request.ConnectForKeysAsync();
         var response = request.Http.Response;
         if (PrefersRaw(request.Http.Request))
         {
@@ -72,10 +72,11 @@ internal static class KeyRoutes
             await response.Body.WriteAsync(value.Bytes, request.Http.RequestAborted);
             return;
         }
-        var type = (await store.AskAsync("TYPE", key)).ToString();
+        var details = await store.SendAsync([["TYPE", key], ["PTTL", key]]);
+        var type = ApiException.ThrowIfError(details[0]).ToString();
         var page = await ValuePage.ReadAsync(store, key, type, request.Text("cursor"), count, IsNewestFirst(request))
             ?? throw NotFound();
-        var ttl = TtlOf(await store.AskAsync("PTTL", key));
+        var ttl = TtlOf(ApiException.ThrowIfError(details[1]));
         var body = new OrderedDictionary<string, object?>(StringComparer.Ordinal)
         {
             ["key"] = (KvValue)key,
@@ -97,14 +98,14 @@ internal static class KeyRoutes
         var key = KeyOf(request);
         KvValue[] expiry = request.Number("ttlMs", 0, min: 1) is > 0 and var ttl ? ["PX", ttl] : [];
         var value = await request.ReadBodyAsync();
-        await (await request.ConnectToDatabaseAsync()).AskAsync(["SET", key, value, .. expiry]);
+        await (await request.ConnectForKeysAsync()).AskAsync(["SET", key, value, .. expiry]);
         request.Http.Response.StatusCode = StatusCodes.Status204NoContent;
     }
 
     private static async Task DeleteAsync(ApiRequest request)
     {
         var key = KeyOf(request);
-        var deleted = await (await request.ConnectToDatabaseAsync()).AskAsync("DEL", key);
+        var deleted = await (await request.ConnectForKeysAsync()).AskAsync("DEL", key);
         request.Http.Response.StatusCode = deleted.Integer == 0 ? throw NotFound() : StatusCodes.Status204NoContent;
     }
 
