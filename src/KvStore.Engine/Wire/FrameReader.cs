@@ -14,13 +14,16 @@ internal sealed class FrameReader
 
     private const int SmallBytes = 512;
 
-    /// <summary>A buffer up to this size is kept while large frames follow each other.</summary>
-    private const int MaxKeptBytes = 512 * 1024;
+    /// <summary>A buffer up to this size is kept while large frames keep coming.</summary>
+    private const int MaxKeptBytes = 4 * 1024 * 1024;
+
+    /// <summary>Confirmations and statuses come between large frames, so fewer small ones show nothing.</summary>
+    private const int FramesUntilIdle = 16;
 
     private byte[] _buffer = new byte[SmallBytes];
     private int _start;
     private int _end;
-    private bool _wasLarge;
+    private long _sinceLargeFrame;
 
     public FrameReader(int maxFrameBytes) => MaxFrameBytes = maxFrameBytes;
 
@@ -51,8 +54,8 @@ internal sealed class FrameReader
         if (_start == _end)
         {
             _start = _end = 0;
-            // A rare large frame should not hold its memory for ever. A status soon follows the last one.
-            if (_buffer.Length > UsualBytes && !(_wasLarge && _buffer.Length <= MaxKeptBytes))
+            // A rare large frame should not hold its memory for ever. Statuses soon follow the last one.
+            if (_buffer.Length > (_sinceLargeFrame < FramesUntilIdle ? MaxKeptBytes : UsualBytes))
                 _buffer = new byte[UsualBytes];
         }
         if (_end == _buffer.Length)
@@ -86,7 +89,7 @@ internal sealed class FrameReader
         }
         frame = rest.Slice(Frames.LengthBytes, (int)length);
         _start += Frames.LengthBytes + (int)length;
-        _wasLarge = length > UsualBytes - Frames.LengthBytes;
+        _sinceLargeFrame = length > UsualBytes - Frames.LengthBytes ? 0 : _sinceLargeFrame + 1;
         return true;
     }
 

@@ -24,7 +24,8 @@ internal sealed class OpenFile(string name, SafeFileHandle handle, (long From, l
     internal const int SmallSyncBytes = 64 * 1024;
 
     /// <summary>A log that grows by this much between two syncs would soon fill the page cache.</summary>
-    internal const int LargeSyncBytes = 16 * 1024 * 1024;
+    /// <remarks>It must be below the half of the log's window, at which a sync begins.</remarks>
+    internal const int LargeSyncBytes = 2 * 1024 * 1024;
 
     /// <summary>The kernel drops only whole runs of cached pages, which are up to this long.</summary>
     private const int FolioBytes = 2 * 1024 * 1024;

@@ -9,7 +9,7 @@ public sealed class FrameReaderTests(ITestOutputHelper output)
     private const int MaxFrameBytes = 128_000;
 
     [Fact]
-    public void The_buffer_of_a_large_frame_is_kept_until_a_small_one_comes()
+    public void The_buffer_of_a_large_frame_is_kept_until_many_small_ones_have_come()
     {
         var reader = new FrameReader(MaxFrameBytes);
         reader.Trust(MaxFrameBytes);
@@ -23,6 +23,8 @@ public sealed class FrameReaderTests(ITestOutputHelper output)
         }
 
         RoomAfter(100_000).ShouldBeGreaterThan(100_000);
+        for (var i = 0; i < 15; i++)
+            RoomAfter(10).ShouldBeGreaterThan(100_000);
         RoomAfter(10).ShouldBe(FrameReader.UsualBytes);
     }
 
