@@ -9,7 +9,7 @@ Part[] all =
 [
     .. Throughput.Parts, .. Lifecycle.Parts, Growth.Part, .. Collections.Parts, Patterns.Part, Sharding.Part,
     Importing.Part, .. Footprint.Parts, .. Resting.Parts, Bitmaps.Part, HitRates.Part, Features.Part, Cliffs.Part,
-    .. ThreeNodes.Parts, .. Searching.Parts, BloomFilters.Part, TimeSeries.Part,
+    .. ThreeNodes.Parts, .. SafeNodes.Parts, .. Searching.Parts, BloomFilters.Part, TimeSeries.Part,
     .. Histories.Parts, Following.Part, ColdValues.Part, .. Replays.Parts, Stalls.Part, TailLatency.Part,
 ];
 var names = new Argument<string[]>("PART")

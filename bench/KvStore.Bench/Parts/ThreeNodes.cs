@@ -187,7 +187,7 @@ internal static class ThreeNodes
         return figures;
     }
 
-    private static async Task WarmUpAsync(Bench bench, Server server)
+    public static async Task WarmUpAsync(Bench bench, Server server)
     {
         await AtLeader(Set16.WithRequests(bench.Scaled(Set16.Requests))).RunAsync(server);
         await AtFollower(OneClient with { Command = "incr", Requests = bench.Scaled(WarmUpBatches) }).RunAsync(server);
