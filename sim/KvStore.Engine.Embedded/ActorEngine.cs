@@ -44,6 +44,12 @@ public static class ActorEngine
     {
     }
 
+    /// <summary>Null: this engine runs no actor on a loop.</summary>
+    public static PollLoop? HomeOf(IActorContext actor) => null;
+
+    /// <summary>Not supported, since no actor has a loop to call it on.</summary>
+    public static void RunAsTurn(IThreadPoolWorkItem work) => throw new NotSupportedException();
+
     /// <summary>Has no effect: this engine runs no actor within the turn of another.</summary>
     public static void ServeOthers()
     {

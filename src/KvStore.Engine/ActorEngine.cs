@@ -132,8 +132,16 @@ public static class ActorEngine
     public static PollLoop? LoopOf(IActorRef actor) =>
         actor is ActorRefWithCell local ? LoopDispatcherConfigurator.LoopOf(local.Underlying.System) : null;
 
+    /// <summary>The loop that runs all turns of an actor; null if it has none.</summary>
+    public static PollLoop? HomeOf(IActorContext actor) =>
+        actor is ActorCell cell ? LoopDispatcherConfigurator.LoopOf(cell.Dispatcher) : null;
+
     /// <summary>Writes what this turn has sent to peers now, instead of at its end.</summary>
     public static void SendDeferred() => LoopTurns.Current?.SendDeferred();
+
+    /// <summary>Runs work like a mailbox of the store's dispatcher: after the turn that is running, if any.</summary>
+    /// <remarks>Call it on the loop of that dispatcher.</remarks>
+    public static void RunAsTurn(IThreadPoolWorkItem work) => LoopTurns.Current!.RunResident(work);
 
     /// <summary>Lets the sockets and actors that share this thread run once, in the middle of a long turn.</summary>
     public static void ServeOthers() => LoopTurns.Current?.ServeOthers();

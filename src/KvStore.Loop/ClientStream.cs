@@ -58,9 +58,8 @@ public sealed class ClientStream : NetworkStream
             _isReadable = buffer.IsEmpty;
             if (buffer.IsEmpty)
                 return 0;
-            var count = Socket.Receive(buffer.Span, SocketFlags.None, out var error);
-            if (error != SocketError.WouldBlock)
-                return error == SocketError.Success ? count : throw Ended(error);
+            if (TryReceive(buffer.Span, out var count))
+                return count;
         }
         cancellationToken.ThrowIfCancellationRequested();
         return 0;
@@ -86,6 +85,17 @@ public sealed class ClientStream : NetworkStream
         }
     }
 
+    /// <summary>Calls a reader on the loop, once, when there may be input. Use it instead of the other reads.</summary>
+    public void WhenReadable(Action reader) => _watch.When(PollEvents.Read, reader);
+
+    /// <summary>Reads for such a reader; false if there is no input yet. No bytes are the end of the input.</summary>
+    /// <exception cref="IOException">The connection has failed.</exception>
+    public bool TryRead(Span<byte> buffer, out int count)
+    {
+        count = 0;
+        return !_watch.GoesOn() || TryReceive(buffer, out count);
+    }
+
     /// <summary>Ends all waits. The socket may be closed once this completes.</summary>
     public Task StopWatchingAsync() => _watch.CloseAsync();
 
@@ -94,6 +104,14 @@ public sealed class ClientStream : NetworkStream
     {
         await StopWatchingAsync();
         await base.DisposeAsync();
+    }
+
+    private bool TryReceive(Span<byte> buffer, out int count)
+    {
+        count = Socket.Receive(buffer, SocketFlags.None, out var error);
+        if (error is not (SocketError.Success or SocketError.WouldBlock))
+            throw Ended(error);
+        return error == SocketError.Success;
     }
 
     private static IOException Ended(SocketError error) =>

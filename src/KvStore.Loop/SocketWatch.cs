@@ -46,6 +46,17 @@ internal sealed class SocketWatch : IPolled, IThreadPoolWorkItem
     public Wait Until(PollEvents events, CancellationToken cancellation) =>
         new(this, events, cancellation.UnsafeRegister(static watch => ((SocketWatch)watch!).Interrupt(), this));
 
+    /// <summary>Calls an action on the loop, once, when the socket is ready or the wait is interrupted.</summary>
+    public void When(PollEvents events, Action continuation)
+    {
+        Volatile.Write(ref events == PollEvents.Read ? ref _reader : ref _writer, continuation);
+        _loop.Run(this);
+    }
+
+    /// <summary>False once the waits are interrupted.</summary>
+    /// <exception cref="IOException">The system refuses to watch the socket.</exception>
+    public bool GoesOn() => _failure is { } error ? throw new IOException(error.Message, error) : !_isInterrupted;
+
     /// <summary>Completes when the file may be closed: the system gives its descriptor to the next one.</summary>
     public Task CloseAsync()
     {
@@ -137,16 +148,12 @@ internal sealed class SocketWatch : IPolled, IThreadPoolWorkItem
 
         public Wait GetAwaiter() => this;
 
-        public void OnCompleted(Action continuation)
-        {
-            Volatile.Write(ref events == PollEvents.Read ? ref watch._reader : ref watch._writer, continuation);
-            watch._loop.Run(watch);
-        }
+        public void OnCompleted(Action continuation) => watch.When(events, continuation);
 
         public bool GetResult()
         {
             interruption.Unregister();
-            return watch._failure is { } error ? throw new IOException(error.Message, error) : !watch._isInterrupted;
+            return watch.GoesOn();
         }
     }
 }

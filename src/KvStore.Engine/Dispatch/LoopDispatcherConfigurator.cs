@@ -20,10 +20,10 @@ public sealed class LoopDispatcherConfigurator : MessageDispatcherConfigurator
 
     /// <summary>The loop of a system's store dispatcher; null where that has none.</summary>
     internal static PollLoop? LoopOf(ActorSystem system) =>
-        system.Dispatchers.HasDispatcher(StoreDispatcher)
-        && system.Dispatchers.Lookup(StoreDispatcher) is LoopDispatcher dispatcher
-            ? dispatcher.Turns.Loop
-            : null;
+        system.Dispatchers.HasDispatcher(StoreDispatcher) ? LoopOf(system.Dispatchers.Lookup(StoreDispatcher)) : null;
+
+    /// <summary>The loop of a dispatcher; null where that has none.</summary>
+    internal static PollLoop? LoopOf(MessageDispatcher dispatcher) => (dispatcher as LoopDispatcher)?.Turns.Loop;
 
     private sealed class LoopDispatcher : ThreadlessDispatcher
     {

@@ -16,9 +16,9 @@ internal sealed class LoopTurns : IThreadPoolWorkItem
 
     // A mailbox is queued at most once, and so is a sender, so their number bounds these.
     private readonly Queue<IRunnable> _carriers = new();
-    private readonly Queue<IRunnable> _residents = new();
+    private readonly Queue<IThreadPoolWorkItem> _residents = new();
     private readonly List<IThreadPoolWorkItem> _sends = [];
-    private IRunnable? _resident;
+    private IThreadPoolWorkItem? _resident;
     private bool _isInBatch;
     private bool _isCarrying;
 
@@ -37,7 +37,7 @@ internal sealed class LoopTurns : IThreadPoolWorkItem
     public bool SendsMayWait { get; set; }
 
     /// <summary>Runs a resident: at once when called on an idle loop, else as soon as possible. Any thread.</summary>
-    public void RunResident(IRunnable mailbox)
+    public void RunResident(IThreadPoolWorkItem mailbox)
     {
         // A mailbox that reschedules itself has used up its throughput, and waits until the sockets were served.
         if (t_current != this || ReferenceEquals(mailbox, _resident))
@@ -88,7 +88,7 @@ internal sealed class LoopTurns : IThreadPoolWorkItem
         try
         {
             for (SendDeferred(); _residents.TryDequeue(out _resident); SendDeferred())
-                _resident.Run();
+                _resident.Execute();
         }
         finally
         {
@@ -139,7 +139,7 @@ internal sealed class LoopTurns : IThreadPoolWorkItem
 
     void IThreadPoolWorkItem.Execute() => t_current = this;
 
-    private sealed class Posted(LoopTurns turns, IRunnable mailbox) : IThreadPoolWorkItem
+    private sealed class Posted(LoopTurns turns, IThreadPoolWorkItem mailbox) : IThreadPoolWorkItem
     {
         public void Execute() => turns.RunResident(mailbox);
     }

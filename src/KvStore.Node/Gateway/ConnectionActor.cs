@@ -1,5 +1,6 @@
 using System.Runtime.ExceptionServices;
 using KvStore.Commands;
+using KvStore.Engine;
 using KvStore.Node.Clients;
 using KvStore.Protocol.Resp;
 using KvStore.Serving.Pipeline;
@@ -50,6 +51,7 @@ internal sealed partial class ConnectionActor : ActorBase
     {
         (_gateway, _transport) = (gateway, client.Transport);
         (_idle, _executing, _sending) = (Idle, Executing, Sending);
+        (_behaviour, _inbox) = (_idle, new(base.Self, ActorEngine.HomeOf(Context), Receive));
         _pushes = new ConnectionPushes(Self, gateway);
         var nowMs = gateway.Time.GetUtcNow().ToUnixTimeMilliseconds();
         var session = new ClientSession(client.Id, client.Address, client.LocalAddress, nowMs)
@@ -67,7 +69,7 @@ internal sealed partial class ConnectionActor : ActorBase
         };
         var renamed = client.Job == NodeJob.None ? gateway.Settings.Commands : null;
         _input = new ConnectionInput(Self, _transport, gateway, renamed ?? StoreCommands.Table);
-        _batch = new ConnectionBatch(session, Self, gateway);
+        _batch = new ConnectionBatch(session, _inbox, gateway);
     }
 
     /// <summary>The step after a send. Pushes and input take turns, so that neither starves the other.</summary>
@@ -94,11 +96,12 @@ internal sealed partial class ConnectionActor : ActorBase
         _gateway.Clients.Add(Session);
         _batch.JoinBudget();
         AwaitInput();
-        _transport.Start(Self);
+        _transport.Start(_inbox);
     }
 
     protected override void PostStop()
     {
+        _inbox.Close();
         Session.IsGone = true;
         (Commands.Output.Claim as ReplyClaim)?.Abandon();
         if (Commands.Count > 0)
@@ -108,8 +111,6 @@ internal sealed partial class ConnectionActor : ActorBase
         _batch.Release();
         _ = _transport.CloseAsync(isAbort: !_isClosedInOrder);
     }
-
-    protected override bool Receive(object message) => Idle(message);
 
     /// <summary>Waits for the client, with nothing left to do.</summary>
     private bool Idle(object message)
@@ -205,7 +206,7 @@ internal sealed partial class ConnectionActor : ActorBase
         switch (message)
         {
             case Disconnected or KillClient:
-                Context.Stop(Self);
+                Stop();
                 return true;
             case Drain:
                 BeginDraining();
@@ -284,7 +285,7 @@ internal sealed partial class ConnectionActor : ActorBase
         }
         else if (_input.IsHttp)
         {
-            Context.Parent.Tell(new SpokeHttp(Session.Address), Self);
+            _context.Parent.Tell(new SpokeHttp(Session.Address), Self);
             Close();
         }
         else if (_input.HasEnded && !_input.IsWaiting)
@@ -332,16 +333,4 @@ internal sealed partial class ConnectionActor : ActorBase
     }
 
     private void ReportLeaving() => _gateway.Store.Tell(new ClientLeft(Session), ActorRefs.NoSender);
-
-    private void Close()
-    {
-        _isClosedInOrder = true;
-        Context.Stop(Self);
-    }
-
-    private void Abort(EndReason reason)
-    {
-        _gateway.Clients.CountEnded(reason);
-        Context.Stop(Self);
-    }
 }

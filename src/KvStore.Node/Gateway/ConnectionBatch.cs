@@ -10,7 +10,7 @@ namespace KvStore.Node.Gateway;
 /// The message in which a connection's commands go to the store. The actor may stop while the store has it, so the
 /// client is counted out by whichever of the two releases it last.
 /// </summary>
-internal sealed class ConnectionBatch(ClientSession session, IActorRef connection, GatewayEnvironment gateway)
+internal sealed class ConnectionBatch(ClientSession session, ConnectionInbox connection, GatewayEnvironment gateway)
     : ClientBatch(gateway.Limits)
 {
     // The actor until it stops, and the store while it has the batch.
@@ -43,7 +43,7 @@ internal sealed class ConnectionBatch(ClientSession session, IActorRef connectio
     public override void OnSuspended()
     {
         if (session.Continuation is BlockedClient)
-            connection.Tell(CommandBlocked.Instance, ActorRefs.NoSender);
+            connection.Tell(CommandBlocked.Instance);
     }
 
     /// <summary>Gives up one hold; true if that was the last.</summary>
@@ -68,7 +68,7 @@ internal sealed class ConnectionBatch(ClientSession session, IActorRef connectio
     private void Return(object outcome)
     {
         if (!Release())
-            connection.Tell(outcome, ActorRefs.NoSender);
+            connection.Tell(outcome);
     }
 
     private async Task SubmitAfterAsync(IOutsideWork work)

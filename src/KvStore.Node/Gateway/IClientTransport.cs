@@ -10,7 +10,7 @@ internal interface IClientTransport
     bool IsStalled { get; }
 
     /// <summary>Begins to send the actor <see cref="Received"/>, and at last <see cref="InputEnded"/>.</summary>
-    void Start(IActorRef connection);
+    void Start(ConnectionInbox connection);
 
     /// <summary>Gives received bytes back, which makes room for more.</summary>
     /// <param name="chunks">The bytes, which nothing points into any more.</param>

@@ -13,7 +13,7 @@ namespace KvStore.Node.Gateway;
 /// <param name="output">To the client; as a rule the same stream.</param>
 /// <param name="network">The socket's stream, which is or lies below the others; null without a socket.</param>
 /// <param name="ahead">Bounds the bytes that the actor has not released.</param>
-internal sealed class StreamTransport(Stream input, Stream output, NetworkStream? network, ReadAhead ahead)
+internal sealed partial class StreamTransport(Stream input, Stream output, NetworkStream? network, ReadAhead ahead)
     : IClientTransport, IThreadPoolWorkItem
 {
     /// <summary>A long send is written in portions, which tells a slow client from one that has stalled.</summary>
@@ -29,7 +29,7 @@ internal sealed class StreamTransport(Stream input, Stream output, NetworkStream
     private const int MinImmediateBytes = 16 * 1024;
 
     private readonly ReadSize _readSize = new();
-    private IActorRef _connection = ActorRefs.Nobody;
+    private ConnectionInbox? _connection;
     private ReadOnlyMemory<byte> _unsent;
     private volatile bool _isStalled;
     private volatile bool _isClosed;
@@ -47,11 +47,19 @@ internal sealed class StreamTransport(Stream input, Stream output, NetworkStream
     /// <inheritdoc/>
     public bool IsStalled => _isStalled;
 
+    private bool MayReadAhead => ahead.HasRoom || _isDiscarding;
+
     /// <inheritdoc/>
-    public void Start(IActorRef connection)
+    public void Start(ConnectionInbox connection)
     {
         _connection = connection;
-        _ = ReadAsync();
+        if (_plain is null)
+        {
+            _ = ReadAsync();
+            return;
+        }
+        connection.ReadsOn(_plain.Loop);
+        _plain.WhenReadable(OnReadable);
     }
 
     /// <inheritdoc/>
@@ -63,7 +71,7 @@ internal sealed class StreamTransport(Stream input, Stream output, NetworkStream
             bytes += chunk.Length;
             held += chunk.Bytes.Length + ChunkOverheadBytes;
             if (chunk.Length > MaxCopiedBytes)
-                ArrayPool<byte>.Shared.Return(chunk.Bytes);
+                ReturnBuffer(chunk.Bytes);
         }
         _readSize.Observe(bytes, requests);
         ahead.Add(-held);
@@ -154,18 +162,12 @@ internal sealed class StreamTransport(Stream input, Stream output, NetworkStream
             {
                 // An idle connection has no buffer.
                 _ = await input.ReadAsync(Memory<byte>.Empty);
-                var buffer = ArrayPool<byte>.Shared.Rent(ahead.Bound(_readSize.Take()));
-                var chunk = Chunk(buffer, await input.ReadAsync(buffer));
-                if (chunk.Length == 0)
-                    break;
-                if (_isDiscarding)
-                    continue;
-                ahead.Add(chunk.Bytes.Length + ChunkOverheadBytes);
-                Tell(chunk);
-                if (!ahead.HasRoom)
+                var buffer = RentBuffer();
+                if (!Deliver(Chunk(buffer, await input.ReadAsync(buffer))))
+                    return;
+                if (!MayReadAhead)
                     await WaitForRoomAsync();
             }
-            Tell(InputEnded.Instance);
         }
         catch (Exception error)
         {
@@ -173,12 +175,32 @@ internal sealed class StreamTransport(Stream input, Stream output, NetworkStream
         }
     }
 
+    private byte[] RentBuffer() => ArrayPool<byte>.Shared.Rent(ahead.Bound(_readSize.Take()));
+
+    private static void ReturnBuffer(byte[] buffer) => ArrayPool<byte>.Shared.Return(buffer);
+
+    // False if no more is to be read.
+    private bool Deliver(Received chunk)
+    {
+        if (chunk.Length == 0)
+        {
+            Tell(InputEnded.Instance);
+            return false;
+        }
+        if (!_isDiscarding)
+        {
+            ahead.Add(chunk.Bytes.Length + ChunkOverheadBytes);
+            Tell(chunk);
+        }
+        return !_isClosed;
+    }
+
     private static Received Chunk(byte[] buffer, int length)
     {
         if (length > MaxCopiedBytes)
             return new Received(buffer, length);
         var copy = buffer.AsSpan(0, length).ToArray();
-        ArrayPool<byte>.Shared.Return(buffer);
+        ReturnBuffer(buffer);
         return new Received(copy, length);
     }
 
@@ -188,7 +210,7 @@ internal sealed class StreamTransport(Stream input, Stream output, NetworkStream
         var room = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Interlocked.Exchange(ref _room, room);
         // The actor may have made room before it could see that the reader waits.
-        if (!ahead.HasRoom && !_isDiscarding)
+        if (!MayReadAhead)
             await room.Task;
     }
 
@@ -209,7 +231,7 @@ internal sealed class StreamTransport(Stream input, Stream output, NetworkStream
             ahead.OnSent();
             // More input waits, so the loop's other sockets have their turn first.
             if (Loop is not null && ahead.HeldBytes > 0)
-                Loop.Post(new Reminder(_connection, Sent.Instance));
+                Loop.Post(new Reminder(_connection!.Actor, Sent.Instance));
             else
                 Tell(Sent.Instance);
         }
@@ -225,6 +247,6 @@ internal sealed class StreamTransport(Stream input, Stream output, NetworkStream
     private void Tell(object message)
     {
         if (!_isClosed)
-            _connection.Tell(message, ActorRefs.NoSender);
+            _connection?.Tell(message);
     }
 }

@@ -163,6 +163,13 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
             QueueFlush();
     }
 
+    /// <summary>The same after a batch, but leaves an empty outbox to the end of the round.</summary>
+    public void DrainAfterBatch()
+    {
+        if (!_isFlushQueued || replica.Outbox.Items.Count + replica.Outbox.Effects.Count > 0)
+            Drain();
+    }
+
     /// <summary>
     /// Ends a round in one turn, so that a peer gets the mutations and the replies that wait for them in one write.
     /// </summary>

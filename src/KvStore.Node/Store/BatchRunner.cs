@@ -248,7 +248,7 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
             batch.Session.Announcement = links.AwaitPeers();
         else if (batch.Session.Announcement is { IsOver: true })
             batch.Session.Announcement = null;
-        shard.Drain();
+        shard.DrainAfterBatch();
         var isReadOnFullLog = isLogFull && ReferenceEquals(flushes, shard.Replica.Data.Flushes);
         var wait = ReplyRule.Decide(FactsOf(batch, awaitsCopies, isReadOnFullLog));
         batch.OwesCopy = wait == ReplyWait.Copy && status == BatchStatus.Suspended;

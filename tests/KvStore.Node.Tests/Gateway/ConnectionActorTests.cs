@@ -302,7 +302,7 @@ public sealed partial class ConnectionActorTests : NodeSpec
     {
         public bool IsStalled { get; set; }
 
-        public void Start(IActorRef connection)
+        public void Start(ConnectionInbox connection)
         {
         }
 

@@ -187,7 +187,7 @@ public sealed class StreamTransportTests : NodeSpec
         listener.Claim(connected.Id);
         var transport = connected.Transport.ShouldBeOfType<StreamTransport>();
         // Its reader must not come back to the test's synchronization context.
-        await Task.Run(() => transport.Start(TestActor));
+        await Task.Run(() => transport.Start(new(TestActor, home: null, static _ => true)));
         return new Wire(client, transport);
     }
 
