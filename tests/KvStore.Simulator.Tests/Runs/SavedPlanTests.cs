@@ -53,6 +53,7 @@ public static class SavedPlanTests
         [Theory]
         [InlineData("an-empty-pair-does-not-replace-the-first-node.plan")]
         [InlineData("an-empty-pair-with-a-slow-clock-does-not-replace-the-first-node.plan")]
+        [InlineData("a-restarted-node-serves-beside-a-preferred-database.plan")]
         [InlineData("an-old-copy-and-a-non-voter-do-not-overrule-the-majority.plan")]
         [InlineData("an-old-copy-and-a-laggard-do-not-overrule-the-last-voter.plan")]
         public void Two_histories_stay_until_the_operator_keeps_one(string file)

@@ -16,8 +16,12 @@ internal sealed class Disputes(
     private IEnumerable<Peer> Diverged => peers.All.Where(static p => p.IsReachable).Where(IsUndecided);
 
     /// <summary>Holds this replica back while the other side is preferred: its writes would be set aside.</summary>
-    public void Check() =>
-        context.Stage.IsDisputed = (context.UsesTerms ? Rival : OtherHistory()) is { IsPreferred: true };
+    public void Check()
+    {
+        // An operator can choose only between two databases that both serve.
+        var rival = context.UsesTerms && context.Stage.IsServing ? Rival : OtherHistory();
+        context.Stage.IsDisputed = rival is { IsPreferred: true };
+    }
 
     /// <inheritdoc cref="Administration.KeepGeneration"/>
     public string? Keep()

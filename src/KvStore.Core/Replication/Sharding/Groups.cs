@@ -105,7 +105,7 @@ public sealed class Groups
     /// <summary>The last heartbeat of every node, live or not, this one included, ordered by group and name.</summary>
     public IReadOnlyList<NodeHeartbeat> Nodes =>
     [
-        .. (IsActive ? _directory.Others : _peers.All.Select(_heartbeats.Of)).Append(Self)
+        .. (IsActive ? _directory.Others.Append(Self) : _heartbeats.OfOnlyGroup(_peers.All))
             .OrderBy(static n => n.Group, StringComparer.Ordinal).ThenBy(static n => n.Name, StringComparer.Ordinal),
     ];
 

@@ -71,8 +71,14 @@ internal sealed class Heartbeats(
         | TraitIf(parts.Context.Stage.IsRecovering, NodeTraits.Recovering)
         | TraitIf(_context.Settings.Group.IsFounder, NodeTraits.Founder);
 
-    /// <summary>The heartbeat of a peer that sends none, because the cluster has only one group.</summary>
-    public NodeHeartbeat Of(Peer peer) => Current with
+    /// <summary>The heartbeats of this node and its peers, who send none while the cluster has one group.</summary>
+    public IEnumerable<NodeHeartbeat> OfOnlyGroup(IEnumerable<Peer> all)
+    {
+        var own = Current;
+        return all.Select(peer => Of(peer, own)).Append(own);
+    }
+
+    private NodeHeartbeat Of(Peer peer, NodeHeartbeat own) => own with
     {
         Replica = peer.Replica,
         Member = peer.Member,
