@@ -45,6 +45,7 @@ public sealed class PartialWriteTests
         (nodes.Delays, nodes.Net.Loses) = (static (_, _) => false, static (_, _, _) => false);
 
         reader.AwaitLines().Split(' ').Select(static value => value[0]).Distinct().ShouldBe(['d']);
+        writer.Lines("INFO commandstats").ShouldContain("cmdstat_mget", customMessage: "the leader must run the read");
 
         bool HasMerged() => keys.Exists(key => behind.Data.NewestVersion(Encoding.ASCII.GetBytes(key)).Clock > clock);
     }
