@@ -40,7 +40,7 @@ internal sealed class PinRestore
     /// <summary>False once a pin could not be added.</summary>
     public bool IsComplete { get; private set; } = true;
 
-    /// <summary>Adds them. A refusal does not stop the restore, because the keys can be restored without pins.</summary>
+    /// <summary>Adds them. A refusal stops nothing, because the keys can be restored without pins.</summary>
     public async Task RunAsync(NodeConnection connection, KeyPublisher publisher, CommandLine line, Terminal terminal)
     {
         var command = new PinCommand(line, terminal);
