@@ -87,13 +87,21 @@ internal sealed class MessageRelay : ISubscriptionsHost
                 _backlog.Receive(receipt);
                 return true;
             case ForwardMessages:
-                _isForwardQueued = false;
-                Send();
-                OtherGroups.Flush();
+                ForwardQueued();
                 return true;
             default:
                 return false;
         }
+    }
+
+    /// <summary>Sends the messages of this round now.</summary>
+    public void ForwardQueued()
+    {
+        if (!_isForwardQueued)
+            return;
+        _isForwardQueued = false;
+        Send();
+        OtherGroups.Flush();
     }
 
     /// <summary>Delivers the messages whose writes have arrived.</summary>

@@ -139,6 +139,8 @@ public sealed class StoreActor : UntypedActor, IWithTimers
                 OnPeerMessage(ofPeer);
                 break;
             case Flush:
+                // Messages must not follow the reply of the forwarded script that has published them.
+                _services.Messages.ForwardQueued();
                 _batches.EndRound();
                 break;
             case Tick:

@@ -13,15 +13,15 @@ internal sealed class Disputes(
     /// <inheritdoc cref="Administration.Rival"/>
     public RivalDatabase? Rival => OtherGeneration() ?? OtherHistory();
 
+    // An operator can choose only between two databases that both serve.
+    private bool YieldsToOtherGeneration => context.UsesTerms && context.Stage.IsServing;
+
     private IEnumerable<Peer> Diverged => peers.All.Where(static p => p.IsReachable).Where(IsUndecided);
 
     /// <summary>Holds this replica back while the other side is preferred: its writes would be set aside.</summary>
-    public void Check()
-    {
-        // An operator can choose only between two databases that both serve.
-        var rival = context.UsesTerms && context.Stage.IsServing ? Rival : OtherHistory();
-        context.Stage.IsDisputed = rival is { IsPreferred: true };
-    }
+    public void Check() => context.Stage.IsDisputed =
+        OtherHistory() is { IsPreferred: true }
+        || (YieldsToOtherGeneration && OtherGeneration() is { IsPreferred: true });
 
     /// <inheritdoc cref="Administration.KeepGeneration"/>
     public string? Keep()

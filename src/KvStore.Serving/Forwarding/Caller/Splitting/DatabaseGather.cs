@@ -33,8 +33,8 @@ internal class DatabaseGather(CommandSpec spec) : Gather
         if (Covered == _pins.Everything)
             return [];
         // A read begins again, or it could count a range twice.
-        var isFlush = spec.Has(CommandTraits.Flushes);
-        if (!isFlush && (!spec.Writes || !map.Pins.HasSameKeys(_pins)))
+        var maySpare = spec.Has(CommandTraits.Flushes) && context.Replica.Leadership.UsesTerms;
+        if (!maySpare && (!spec.Writes || !map.Pins.HasSameKeys(_pins)))
             _replies.Clear();
         for (var i = 0; i < _replies.Count; i++)
             _replies[i] = _replies[i] with { Region = Narrow(_replies[i].Region, map.Pins) };
@@ -47,7 +47,7 @@ internal class DatabaseGather(CommandSpec spec) : Gather
         ];
 
         RequestArguments Sparing(KeyRegion done) =>
-            isFlush && !done.IsEmpty ? FlushPart.Sparing(arguments, done) : arguments;
+            maySpare && !done.IsEmpty ? FlushPart.Sparing(arguments, done) : arguments;
     }
 
     /// <inheritdoc/>
