@@ -41,9 +41,11 @@ public sealed class Protocol20ForwardingTests : IDisposable
         _nodes.Lines(_nodes.Other, "INCR linked");
         _nodes.Cluster.Crash(Leader.Replica);
 
-        var replies = _nodes.Send(_nodes.Other, "INCR a\nGETEX a\nSETNX c 1\nINCR b\nPING\nINCR a\n").Split('\n');
+        // The name ends the first request.
+        var replies = _nodes.Send(_nodes.Other, "INCR a\nGETEX a\nSETNX c 1\nINCR b\nCLIENT SETNAME c\nINCR a\n")
+            .Split('\n');
         replies[..4].ShouldAllBe(static r => r.StartsWith("ERR TIMEOUT ") && r.EndsWith("may have been applied"));
-        replies[4..].ShouldBe(["PONG", "1", ""]);
+        replies[4..].ShouldBe(["OK", "1", ""]);
     }
 
     [Fact]

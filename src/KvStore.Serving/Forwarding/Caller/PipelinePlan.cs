@@ -170,8 +170,8 @@ internal sealed class PipelinePlan(
     {
         if (_groups.IsActive || _shares[0].Target != Target.Leader)
             return false;
-        // At a lower level, the type of its key decides whether a deletion may be repeated.
-        if (session.Levels.Write != ConsistencyLevel.Leader)
+        // At protocol 20, the type of its key decides whether a deletion may be repeated.
+        if (!replica.Leadership.UsesTerms)
             return false;
         if (session is not { User.MayDoAll: true, Tracking: null, IsResumable: false })
             return false;
