@@ -30,6 +30,15 @@ public abstract class FixtureSpec : IAsyncLifetime
         return folder;
     }
 
+    /// <summary>The data folders as if they were written here. A copy would wait for absent voters.</summary>
+    internal static async Task<string> ExtractOriginalsAsync(string release)
+    {
+        var data = Path.Combine(await ExtractAsync(release), "data");
+        foreach (var file in Directory.GetFiles(data, "*", SearchOption.AllDirectories))
+            File.SetLastWriteTimeUtc(file, DateTime.UtcNow);
+        return data;
+    }
+
     internal async Task StartAsync(string name, string data, params string[] more) =>
         Nodes.Add(await NodeUnderTest.StartAsync(
             name,

@@ -22,7 +22,7 @@ public sealed class UpgradeTests : FixtureSpec
     public async Task The_first_linearizable_read_sees_the_writes_that_only_a_majority_has_stored(
         string release, string first, string second)
     {
-        var data = Path.Combine(await ExtractAsync(release), "data");
+        var data = await ExtractOriginalsAsync(release);
         foreach (var name in (string[])[first, second])
             await StartAsync(name, data);
         foreach (var node in Nodes)
@@ -275,7 +275,7 @@ public sealed class UpgradeTests : FixtureSpec
 
     private async Task ShouldVoteAgainAsync(string fixture)
     {
-        var data = Path.Combine(await ExtractAsync(fixture), "data");
+        var data = await ExtractOriginalsAsync(fixture);
         await StartAsync("n1", data);
         await StartAsync("n3", data);
         await Eventually.AreTrueAsync(
